@@ -1,6 +1,7 @@
 /** Computes the numbers in docs/reference/limits.md from the constants that enforce them. */
 
 import * as host from "../../src/base/limits.ts";
+import { systemBytes } from "../../src/base/memory-shares.ts";
 import { exactDurationText } from "../../src/base/text/duration.ts";
 import { bytesText } from "../../src/base/text/format.ts";
 import { listedVotersMax, nodesMax } from "../../src/cluster/limits.ts";
@@ -25,6 +26,17 @@ function nodeLimits(): Parts {
     nodeData: bytesText(nodeDataBytes()),
     ceilingShare: `${Math.round(100 * processShare * dataShare)}%`,
     ceilingReserve: bytesText(host.hostBytesKept * dataShare),
+    systemMemory: bytesText(systemBytes),
+    databases: count(host.databasesMax),
+    settingsFile: bytesText(host.settingsFileBytesMax),
+    settingsLines: count(host.settingsLinesMax),
+    settingsLine: bytesText(host.settingsLineBytesMax),
+    settingValue: bytesText(host.settingValueBytesMax),
+    clientName: bytesText(host.clientNameBytesMax),
+    userRules: bytesText(host.userBytesMax),
+    usersRules: bytesText(host.usersBytesMax),
+    scriptTexts: bytesText(host.scriptTextBytesMin),
+    evalTexts: bytesText(host.evalTextBytesMax),
     nodes: count(nodesMax),
     voters: count(listedVotersMax),
     busMessage: bytesText(constantIn("src/cluster/bus/framer.ts", "busMessageBytesMax")),

@@ -98,6 +98,20 @@ export const processTitleBytesMax = 4096;
 
 /** Of the machine's memory, the runtime and the host's buffers get this much before the engine gets its budget. */
 export const hostBytesKept = 32 * 1024 * 1024;
+/** A client's name, and the name and version of its library. The slow log and the ACL log keep copies. */
+export const clientNameBytesMax = 1024;
+/** Each possible database costs a few bytes, and a step in loops over all databases. */
+export const databasesMax = 1_000_000;
+/** A configuration with its included files, or an ACL file. */
+export const settingsFileBytesMax = 16 * 1024 * 1024;
+export const settingsLinesMax = 250_000;
+export const settingsLineBytesMax = 2 * 1024 * 1024;
+/** What clients may set is smaller, so that the files of CONFIG REWRITE and ACL SAVE can be read again. */
+export const settingValueBytesMax = 256 * 1024;
+export const userBytesMax = 1024 * 1024;
+export const usersBytesMax = 12 * 1024 * 1024;
+/** The part of a node's budget that the rules of all users may take, as text. In memory they take several times that. */
+export const usersShare = 1 / 128;
 /** The least memory with which the engine works. */
 export const engineBytesMin = 16 * 1024 * 1024;
 /** How long a primary of a site holds its writes back while it waits for an extra replica to give way. */
@@ -147,6 +161,11 @@ export const clientsShareMin = 1 / 4;
 export const clientsBytesMin = 16 * 1024 * 1024;
 /** A reply that the host builds is held this many times, until it is sent. */
 export const hostReplyCopies = 3;
+/** The part of a node's budget that the texts of loaded scripts, of cached ones, and of libraries may each take. */
+export const scriptTextShare = 1 / 64;
+/** The least that each of them may take on a small machine, and the most that the cache of EVAL takes on a large one. */
+export const scriptTextBytesMin = 2 * 1024 * 1024;
+export const evalTextBytesMax = 32 * 1024 * 1024;
 /** Memory that one instance of Lua may use. A script that needs more gets an error. */
 export const luaBytesMax = 512 * 1024 * 1024;
 

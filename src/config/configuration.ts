@@ -1,4 +1,5 @@
 /** The server's configuration: the values of all directives, and CONFIG GET and CONFIG SET. */
+import { settingValueBytesMax } from "../base/limits.ts";
 import { globMatch } from "../base/text/glob.ts";
 import {
   type ConfigEnvironment,
@@ -21,6 +22,11 @@ import {
 } from "./directives.ts";
 import type { ConfigError, Place, SetFailure } from "./errors.ts";
 import { splitArguments } from "./quoting.ts";
+
+const tooLong: ConfigError = {
+  code: "refused",
+  reason: `the value is longer than ${settingValueBytesMax} bytes`,
+};
 
 /** Lines of redis.conf that are not directives with a value, so CONFIG GET does not show them. */
 export interface FileOnlyLines {
@@ -186,10 +192,13 @@ export class Configuration {
     for (const { entry, value } of admitted.value) {
       const { name, directive } = entry;
       const previous = this.values.get(name);
-      const parsed = directive.parse(
-        directive.multiple ? splitAtSpaces(value) : [value],
-        this.context(name, false),
-      );
+      const parsed =
+        value.length > settingValueBytesMax
+          ? failure(tooLong)
+          : directive.parse(
+              directive.multiple ? splitAtSpaces(value) : [value],
+              this.context(name, false),
+            );
       if (!parsed.ok) {
         this.restore(before);
         return failure({ code: "failed", name: entry.shownName, error: parsed.error });

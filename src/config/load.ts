@@ -1,6 +1,7 @@
 /** Loads the configuration at the start: redis.conf with its included files, standard input and the command line. */
 
 import { untilZero } from "../base/bytes/bytes.ts";
+import { settingsFileBytesMax } from "../base/limits.ts";
 import { trimEnd } from "../base/text/characters.ts";
 import { cleanText } from "../base/text/saved-text.ts";
 import { lineAdvice, pathAdvice, placeText, redacted, redactedError, slipAt } from "./advice.ts";
@@ -38,6 +39,11 @@ interface Source {
   readonly text: string;
 }
 
+/** How much of the configuration has been read from files so far. */
+interface ReadTotal {
+  bytes: number;
+}
+
 /**
  * Loads the configuration at the start: the file, then standard input, then the command line. Later lines replace
  * earlier ones. Returns undefined on success; after a failure the configuration must not be used.
@@ -46,13 +52,14 @@ export function loadConfiguration(
   configuration: Configuration,
   { path, standardInput, options }: LoadSources,
 ): LoadFailure | undefined {
-  const sources = path === undefined ? [] : readFiles(configuration, path, true);
+  const total: ReadTotal = { bytes: 0 };
+  const sources = path === undefined ? [] : readFiles(configuration, path, true, total);
   if (!Array.isArray(sources)) return sources;
   if (standardInput !== undefined) {
     sources.push({ origin: "input", name: "standard input", text: cleanText(standardInput) });
   }
   if (options !== undefined) sources.push({ origin: "options", name: "", text: options });
-  return new Loader(configuration, path).run(sources);
+  return new Loader(configuration, path, total).run(sources);
 }
 
 /**
@@ -63,12 +70,18 @@ function readFiles(
   { environment }: Configuration,
   pattern: string,
   isRequired: boolean,
+  total: ReadTotal,
 ): Source[] | LoadFailure {
   const isPattern = /[*?[]/.test(pattern);
   const matches = isPattern ? environment.expandPattern(pattern) : [];
   const sources: Source[] = [];
   for (const path of matches.length > 0 ? matches : [pattern]) {
     const file = environment.readFile(path);
+    if (file.ok) total.bytes += file.value.length;
+    if (total.bytes > settingsFileBytesMax) {
+      const reason = `the configuration and its included files are larger than ${settingsFileBytesMax} bytes`;
+      return { code: "unreadable", path, reason };
+    }
     if (file.ok) sources.push({ origin: "file", name: path, text: cleanText(file.value) });
     else if (isRequired || !isPattern || matches.length > 0 || file.error !== missingFile) {
       return { code: "unreadable", path, reason: file.error, advice: pathAdvice(path, file.error) };
@@ -88,6 +101,7 @@ class Loader {
   constructor(
     private readonly configuration: Configuration,
     private readonly mainPath: string | undefined,
+    private readonly total: ReadTotal,
   ) {}
 
   run(sources: readonly Source[]): LoadFailure | undefined {
@@ -179,7 +193,7 @@ class Loader {
 
   private include(path: string, place: Place): ConfigError | LoadFailure | undefined {
     if (this.depth >= includeDepthMax) return { code: "include-depth" };
-    const sources = readFiles(this.configuration, path, false);
+    const sources = readFiles(this.configuration, path, false, this.total);
     if (!Array.isArray(sources)) {
       const advice = [...(sources.advice ?? []), `It is included by ${placeText(place)}.`];
       return { ...sources, advice };

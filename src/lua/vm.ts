@@ -308,6 +308,10 @@ export class LuaVm {
     return this.api.lua_gc(this.main, gcCount, 0) * 1024 - ballastBytes;
   }
 
+  collectGarbage(): void {
+    this.api.lua_gc(this.main, gcCollect, 0);
+  }
+
   /** Returns the size of the whole memory, which never shrinks. */
   get memoryBytes(): number {
     return this.bytes.length;
@@ -350,4 +354,5 @@ const typeNames = [
 /** Offsets in the structure `lua_Debug`. */
 const debugRecord = { what: 12, source: 16, line: 20 } as const;
 const bytecodeMark = 0x1b;
+const gcCollect = 2;
 const gcCount = 3;

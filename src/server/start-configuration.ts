@@ -11,6 +11,7 @@ import { loadConfiguration } from "../config/load.ts";
 import { startProblems } from "../config/unsupported-settings.ts";
 import { configEnvironment } from "../io/files/disk.ts";
 import { absolutePath, isInDeletedDirectory, workingDirectory } from "../io/files/path.ts";
+import { readSettingsText } from "../io/files/settings-text.ts";
 import { isDaemon, receiveInput, type StartInput } from "../io/process/daemon.ts";
 import { type LogSystem, loadLogSystem } from "../io/process/log-system.ts";
 import { logWriter } from "../io/process/process.ts";
@@ -132,17 +133,21 @@ const inputRetryMs = 5;
 
 /** Returns all of standard input, which is empty if it is closed, or the reason why it cannot be read. */
 function readStandardInput(): Outcome<string, string> {
-  const buffer = Buffer.allocUnsafe(64 * 1024);
-  let value = "";
+  try {
+    return readSettingsText(readInputPiece);
+  } catch (reason) {
+    return { ok: false, error: systemErrorText(reason) };
+  }
+}
+
+function readInputPiece(piece: Uint8Array): number {
   for (;;) {
     try {
-      const length = readSync(0, buffer);
-      if (length === 0) return { ok: true, value };
-      value += latin1Text(buffer.subarray(0, length));
+      return readSync(0, piece);
     } catch (reason) {
       const { code } = reason as { readonly code?: string };
-      if (code === "EBADF") return { ok: true, value };
-      if (code !== "EAGAIN") return { ok: false, error: systemErrorText(reason) };
+      if (code === "EBADF") return 0;
+      if (code !== "EAGAIN") throw reason;
       // Another program has made the input non-blocking, and its writer is slow.
       Bun.sleepSync(inputRetryMs);
     }

@@ -6,15 +6,13 @@ import {
   fsyncSync,
   linkSync,
   openSync,
-  readFileSync,
+  readSync,
   realpathSync,
   rmSync,
   statfsSync,
 } from "node:fs";
 import { parseUserLine } from "../../acl/files.ts";
 import { attempt } from "../../base/attempt.ts";
-import { latin1Text } from "../../base/bytes/bytes.ts";
-import { encodingProblem } from "../../base/text/saved-text.ts";
 import type { ConfigEnvironment } from "../../config/directive.ts";
 import { failure, type Outcome, success } from "../../config/directive.ts";
 import { systemErrorText } from "../system-error.ts";
@@ -22,13 +20,14 @@ import { type DiskSteps, runLater, runNow, syncNames, withFile } from "./disk-st
 import { enterDirectory, pathBytes, workingDirectory } from "./path.ts";
 import { expandPattern } from "./path-pattern.ts";
 import { finishReplacement, replaceContent } from "./replace-file.ts";
+import { readSettingsText } from "./settings-text.ts";
 
-/** Returns one character for each byte. It fails for a file in an encoding that Atoll cannot read. */
+/** Returns one character for each byte. It fails for a file that is too large, or in an unknown encoding. */
 export function readText(path: string): Outcome<string, string> {
   try {
-    const text = latin1Text(readFileSync(pathBytes(path)));
-    const problem = encodingProblem(text);
-    return problem === undefined ? success(text) : failure(problem);
+    return withFile(path, "r", (descriptor) =>
+      readSettingsText((piece) => readSync(descriptor, piece)),
+    );
   } catch (reason) {
     return failure(systemErrorText(reason));
   }

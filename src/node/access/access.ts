@@ -8,6 +8,7 @@ import { type PackedUser, packUser, unpackUser } from "../../acl/packed-user.ts"
 import { allowsEverything } from "../../acl/selector.ts";
 import { acceptsPassword, defaultUser, isOpen, mayListen, type User } from "../../acl/user.ts";
 import { latin1Text } from "../../base/bytes/bytes.ts";
+import { userBytesMax, usersBytesMax, usersShare } from "../../base/limits.ts";
 import type { CommandRow } from "../../commands/row.ts";
 import { reportsAtLeast } from "../../config/reported-version.ts";
 import { type PermissionsHandle, unrestricted } from "../../engine/permissions.ts";
@@ -23,6 +24,15 @@ interface Account {
   /** The user is kept in its compact string form until it is looked up by name, for example at a login. */
   user: User | PackedUser;
   readonly permissions: PermissionsHandle;
+  /** What the user counts against the limit for all users. */
+  readonly bytes: number;
+}
+
+/** What an account takes beside its name and rules. */
+const bytesPerAccount = 256;
+
+function countedBytes(name: string, user: PackedUser): number {
+  return name.length + user.length + bytesPerAccount;
 }
 
 const garbagePerUser = 4;
@@ -73,9 +83,11 @@ export class AccessControl {
   /** `default` as logins see it. A field, because each new connection needs it. */
   defaultUser = defaultUser("");
   private accounts = new Map<string, Account>([
-    ["default", { user: this.defaultUser, permissions: unrestricted }],
+    ["default", { user: this.defaultUser, permissions: unrestricted, bytes: 0 }],
   ]);
   private hasKeyPermits = false;
+  /** The sum of the accounts' `bytes`. */
+  private usersBytes = 0;
 
   constructor(
     private readonly node: Commons,
@@ -218,18 +230,42 @@ export class AccessControl {
 
   private compile(name: string, user: User): Account | undefined {
     this.garbage += garbagePerUser;
-    if (user.selectors.some(allowsEverything))
-      return { user: packUser(user), permissions: unrestricted };
+    const permissions = this.addPermissions(name, user);
+    if (permissions === undefined) return undefined;
+    const packed = packUser(user);
+    const bytes = countedBytes(name, packed);
+    this.usersBytes += bytes;
+    return { user: packed, permissions, bytes };
+  }
+
+  private addPermissions(name: string, user: User): PermissionsHandle | undefined {
+    if (user.selectors.some(allowsEverything)) return unrestricted;
     const { engine } = this.node;
     // Not at the start, which most servers would pay for without need.
     if (!this.hasKeyPermits) engine.permissions.setKeyPermits(keyPermits());
     this.hasKeyPermits = true;
-    const permissions = engine.permissions.add(compileSelectors(user.selectors, name));
-    return permissions === undefined ? undefined : { user: packUser(user), permissions };
+    return engine.permissions.add(compileSelectors(user.selectors, name));
   }
 
   private release(accounts: Iterable<Account>): void {
-    for (const { permissions } of accounts) this.node.engine.permissions.remove(permissions);
+    for (const { permissions, bytes } of accounts) {
+      this.node.engine.permissions.remove(permissions);
+      this.usersBytes -= bytes;
+    }
+  }
+
+  /** Returns why a client may not give a user these rules, if they would take too much memory. */
+  sizeFault(name: string, user: User): string | undefined {
+    const bytes = countedBytes(name, packUser(user));
+    const addedBytes = bytes - (this.accounts.get(name)?.bytes ?? 0);
+    if (addedBytes <= 0) return undefined;
+    if (bytes > userBytesMax) return `The name and rules of a user may take ${userBytesMax} bytes`;
+    const shareBytes = Math.floor(this.node.diagnostics.memoryWatch.budgetBytes * usersShare);
+    const bytesMax = Math.min(shareBytes, usersBytesMax);
+    // Existing users get some more room, so that they can still be disabled or get another password.
+    const spareBytes = this.accounts.has(name) ? bytesMax / 8 : 0;
+    if (this.usersBytes + addedBytes <= bytesMax + spareBytes) return undefined;
+    return `All users together may take ${bytesMax} bytes on this node. Remove some with ACL DELUSER`;
   }
 
   // Clients.

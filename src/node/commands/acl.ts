@@ -84,6 +84,8 @@ function setUser(call: HostCall<AnyNode>): HostReply {
   const present = access.storedUser(name) ?? newUser(channelDefault);
   const user = withRules(present, rules, channelDefault);
   if (!user.ok) return failure(ruleFaultText(user.error));
+  const sizeFault = access.sizeFault(name, user.value);
+  if (sizeFault !== undefined) return failure(sizeFault);
   const request = (): ShareRequest => {
     // The site may have just deleted a shared user, whose old rules must not return.
     const base = describeUser(access.shared.has(name) ? newUser(channelDefault) : present).split(

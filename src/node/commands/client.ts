@@ -14,7 +14,7 @@ import type { BareNode } from "../bare-node.ts";
 import type { Client } from "../clients/client.ts";
 import { type HostReply, noReply } from "../host-command.ts";
 import { filterClients } from "./client-filter.ts";
-import { badClientName, isClientName } from "./client-name.ts";
+import { nameFault } from "./client-name.ts";
 import { trackingSubcommands } from "./client-tracking.ts";
 import {
   type BareCall,
@@ -96,7 +96,8 @@ function declareCapabilities(call: BareCall): ReplyValue {
 
 function setName(call: BareCall): ReplyValue {
   const name = call.text(2);
-  if (!isClientName(name)) return badClientName;
+  const fault = nameFault(name);
+  if (fault !== undefined) return fault;
   call.client.name = name;
   return ok;
 }
@@ -108,9 +109,8 @@ function setInfo(call: BareCall): ReplyValue {
     return error(`ERR Unrecognized option '${call.text(2)}'`);
   }
   const value = call.text(3);
-  if (!isClientName(value)) {
-    return error(`ERR ${attribute} cannot contain spaces, newlines or special characters.`);
-  }
+  const fault = nameFault(value, attribute);
+  if (fault !== undefined) return fault;
   if (attribute === "lib-name") call.client.libraryName = value;
   else call.client.libraryVersion = value;
   return ok;

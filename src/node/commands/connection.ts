@@ -16,7 +16,7 @@ import { forwarderPrefix, scriptErrorMarkField } from "../clients/plain-client.t
 import type { AnyNode } from "../node.ts";
 import { aclHandler } from "./acl.ts";
 import { clientHandler } from "./client.ts";
-import { badClientName, isClientName } from "./client-name.ts";
+import { nameFault } from "./client-name.ts";
 import { type Handler, type HostCall, parseNumber, syntaxError } from "./host-call.ts";
 import { moduleList } from "./module.ts";
 
@@ -77,7 +77,8 @@ function hello(call: HostCall<AnyNode>): ReplyValue {
       at += 2;
     } else if (option === "setname" && left >= 1) {
       name = call.text(at + 1);
-      if (!isClientName(name)) return badClientName;
+      const fault = nameFault(name);
+      if (fault !== undefined) return fault;
       if (!isAtomic) call.client.name = name;
       at += 1;
     } else {

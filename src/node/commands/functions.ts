@@ -23,6 +23,7 @@ import type { Library, LibraryFunction, RestorePolicy } from "../scripts/librari
 import { scriptFlags } from "../scripts/script-flags.ts";
 import { busyError } from "../scripts/scripts.ts";
 import { container, type Handler, type HostCall, subcommandSyntaxError } from "./host-call.ts";
+import { isLimited } from "./scripting.ts";
 
 /** FCALL, FCALL_RO and FUNCTION. */
 export const functionHandlers: ReadonlyMap<Command, Handler> = new Map<Command, Handler>([
@@ -73,11 +74,6 @@ function replicate(call: HostCall): void {
 function replicateRemoval(call: HostCall): void {
   if (!call.hasFlag(ClientFlag.Primary)) call.node.replication.onClientWrite();
   replicate(call);
-}
-
-/** A library that a primary or a file has must be loaded, however long that takes here and now. */
-function isLimited(call: HostCall): boolean {
-  return !call.hasFlag(ClientFlag.Primary) && !call.hasFlag(ClientFlag.Internal);
 }
 
 function load(call: HostCall): HostReply {

@@ -1,3 +1,4 @@
+import { ClientFlag } from "../../../assembly/abi.ts";
 import { Command } from "../../../assembly/command-ids.ts";
 import { array, bulk, error, integer, ok, type ReplyValue } from "../../base/redis/reply.ts";
 import { container, type Handler, type HostCall, notAnInteger } from "./host-call.ts";
@@ -10,6 +11,11 @@ export const scriptingHandlers: ReadonlyMap<Command, Handler> = new Map<Command,
   [Command.EvalSha_Ro, (call) => run(call, true)],
   [Command.Script, scriptHandler()],
 ]);
+
+/** Returns false for the commands of a primary or a file, which must be applied whatever they cost. */
+export function isLimited(call: HostCall): boolean {
+  return !call.hasFlag(ClientFlag.Primary) && !call.hasFlag(ClientFlag.Internal);
+}
 
 /** Reads the number of keys in argument 2. */
 export function keyCountOf(call: HostCall): number | ReplyValue {
@@ -63,7 +69,15 @@ function scriptHandler(): Handler {
       return script === undefined ? error("NOSCRIPT No matching script.") : bulk(script.text);
     },
     load: (call) => {
-      const script = call.node.scripts.define(call.text(2), true);
+      const { scripts } = call.node;
+      const text = call.text(2);
+      if (isLimited(call) && !scripts.hasRoomToLoad(text)) {
+        return error(
+          `OOM Loaded scripts may take ${scripts.textBytesMax} bytes on this node. ` +
+            "Remove them with SCRIPT FLUSH, and pass values as arguments.",
+        );
+      }
+      const script = scripts.define(text, true);
       return "name" in script ? bulk(script.name) : script;
     },
   });

@@ -10,7 +10,8 @@ import { type LuaState, LuaType } from "../../lua/api.ts";
 import type { LuaLibrary } from "../../lua/library.ts";
 import type { Clock } from "../clock.ts";
 import { commonConstants, logFunction } from "./redis-library.ts";
-import { ScriptRuntime } from "./runtime.ts";
+import { luaBytesPerText, ScriptRuntime } from "./runtime.ts";
+import { countedBytes } from "./script-cache.ts";
 import { scriptFlagNamed } from "./script-flags.ts";
 import type { ScriptFunction, ScriptRun } from "./script-run.ts";
 import type { Scripts } from "./scripts.ts";
@@ -112,7 +113,10 @@ export class FunctionLibraries {
 
   // Loading.
 
-  /** Loads a library. `isLimited`: its code must end within half a second. Returns the library, or an error text. */
+  /**
+   * Loads a library. `isLimited`: its code must end within half a second, and fit the limits on memory.
+   * Returns the library, or an error text.
+   */
   load(code: Uint8Array, options: { replaces: boolean; isLimited: boolean }): Library | string {
     const header = readHeader(code);
     if (typeof header === "string") return header;
@@ -130,7 +134,9 @@ export class FunctionLibraries {
     isLimited: boolean,
   ): string | undefined {
     const created = new Map<string, Library>();
-    const problem = this.createAll(codes, isLimited, created) ?? this.conflict(created, policy);
+    const excess = isLimited ? this.textExcess(codes, policy) : undefined;
+    const problem =
+      excess ?? this.createAll(codes, isLimited, created) ?? this.conflict(created, policy);
     if (problem !== undefined) {
       for (const library of created.values()) this.release(library);
       if (this.runtimeNow?.isWorn) this.renew();
@@ -144,6 +150,31 @@ export class FunctionLibraries {
     }
     for (const library of created.values()) this.add(library);
     return undefined;
+  }
+
+  /** Returns an error text if the code of all libraries would exceed its limit, and be longer than it is now. */
+  private textExcess(codes: readonly Uint8Array[], policy: RestorePolicy): string | undefined {
+    const { textBytesMax } = this.host;
+    const names = new Set(
+      codes.map(readHeader).map((header) => (typeof header === "string" ? "" : header.name)),
+    );
+    let beforeBytes = 0;
+    let afterBytes = codes.reduce((sum, code) => sum + countedBytes(code), 0);
+    for (const { name, code } of this.libraries.values()) {
+      beforeBytes += countedBytes(code);
+      if (policy !== "flush" && !names.has(name)) afterBytes += countedBytes(code);
+    }
+    if (afterBytes <= Math.max(textBytesMax, beforeBytes)) return undefined;
+    return `The code of all libraries may take ${textBytesMax} bytes on this node. Remove some with FUNCTION DELETE`;
+  }
+
+  /** Returns an error text if the libraries keep too much in Lua. Short code can build large tables. */
+  private luaExcess(runtime: ScriptRuntime): string | undefined {
+    // Until a library is accepted, Lua also holds the one that it replaces.
+    const bytesMax = 2 * luaBytesPerText * this.host.textBytesMax;
+    if (runtime.usedBytes > bytesMax) runtime.vm.collectGarbage();
+    if (runtime.usedBytes <= bytesMax) return undefined;
+    return `The variables of all libraries may take ${bytesMax} bytes on this node. Keep large data in keys`;
   }
 
   /** Runs the code of libraries, and puts them into `created`. Stops at the first error, and returns its text. */
@@ -190,8 +221,9 @@ export class FunctionLibraries {
     const library: Library = { name: header.name, code: code.slice(), functions: new Map() };
     const limitMs = isLimited ? loadMsMax : Number.POSITIVE_INFINITY;
     this.loading = { library, endMs: this.clock.monotonicMs() + limitMs };
-    const problem = runtime.runLibrary(code.subarray(header.length), this.loadingGlobals);
+    const failure = runtime.runLibrary(code.subarray(header.length), this.loadingGlobals);
     this.loading = undefined;
+    const problem = failure ?? (isLimited ? this.luaExcess(runtime) : undefined);
     if (problem === undefined && library.functions.size > 0) return library;
     this.release(library);
     return problem ?? "No functions registered";

@@ -26,6 +26,8 @@ import { type ScriptHost, type ScriptRun, writtenReply } from "./script-run.ts";
 const luaBytesMin = 32 * 1024 * 1024;
 /** An instance whose memory has grown by more than this is replaced: memory never shrinks. */
 const growthKept = 64 * 1024 * 1024;
+/** On a small machine, that happens after this multiple of the limit on texts. It also limits what libraries keep. */
+export const luaBytesPerText = 4;
 const handlerAt = MainStack.ErrorHandler;
 const countedField = luaNames[LuaName.Counted];
 
@@ -64,6 +66,7 @@ export class ScriptRuntime {
     this.vm.api.lua_settop(this.vm.main, handlerAt - 1);
     const [handler = 0] = this.vm.addFunctions([(state) => this.addPlace(state)]);
     this.vm.pushFunction(this.vm.main, handler);
+    this.settle();
   }
 
   free(): void {
@@ -77,7 +80,11 @@ export class ScriptRuntime {
 
   /** True if a new instance should take the place of this one. */
   get isWorn(): boolean {
-    return this.isBroken || this.vm.memoryBytes > this.settledBytes + growthKept;
+    if (this.isBroken) return true;
+    const grownBytes = this.vm.memoryBytes - this.settledBytes;
+    return (
+      grownBytes > 0 && grownBytes > Math.min(growthKept, this.host.textBytesMax * luaBytesPerText)
+    );
   }
 
   /** Called when a new instance would need as much memory as this one has. */

@@ -92,6 +92,8 @@ export interface ScriptHost {
   readonly reportedVersion: string;
   /** What the engine leaves of the node's share of the machine. */
   readonly unusedBytes: number;
+  /** How much text scripts or libraries may have. It follows the size of the machine. */
+  readonly textBytesMax: number;
   /** `double-format shortest`. */
   readonly hasShortestDoubles: boolean;
   /** Compiled once, when the first script comes. */

@@ -9,7 +9,12 @@ import { Gate } from "../../../assembly/settings.ts";
 import { unlessRefused } from "../../base/bytes/allocation.ts";
 import { latin1 } from "../../base/bytes/bytes.ts";
 import { sha1 } from "../../base/hashes/sha1.ts";
-import { slowlogArgumentsMax } from "../../base/limits.ts";
+import {
+  evalTextBytesMax,
+  scriptTextBytesMin,
+  scriptTextShare,
+  slowlogArgumentsMax,
+} from "../../base/limits.ts";
 import { error, type ReplyValue } from "../../base/redis/reply.ts";
 import { reportedVersion } from "../../config/reported-version.ts";
 import type { Engine } from "../../engine/engine.ts";
@@ -21,7 +26,7 @@ import type { Publisher } from "../pubsub/publisher.ts";
 import { errorCodeOf } from "../stats/stats.ts";
 import { noteGarbage } from "../system.ts";
 import { ScriptRuntime } from "./runtime.ts";
-import { ScriptCache } from "./script-cache.ts";
+import { countedBytes, ScriptCache } from "./script-cache.ts";
 import { readShebang } from "./script-flags.ts";
 import { type Script, type ScriptCall, type ScriptHost, ScriptRun } from "./script-run.ts";
 
@@ -46,10 +51,13 @@ interface ScriptCallbacks {
 export class Scripts implements ScriptHost {
   hasShortestDoubles = false;
   private runtime: ScriptRuntime | undefined;
-  private readonly cache = new ScriptCache((script, isEvicted) => {
-    if (isEvicted) this.node.diagnostics.stats.evictedScripts++;
-    this.onForgotten(script);
-  });
+  private readonly cache = new ScriptCache(
+    (script, isEvicted) => {
+      if (isEvicted) this.node.diagnostics.stats.evictedScripts++;
+      this.onForgotten(script);
+    },
+    () => Math.min(this.textBytesMax, evalTextBytesMax),
+  );
   private bytes = 0;
   private module: WebAssembly.Module | undefined;
   current: ScriptRun | undefined;
@@ -82,6 +90,14 @@ export class Scripts implements ScriptHost {
 
   get unusedBytes(): number {
     return this.node.diagnostics.memoryWatch.budgetBytes - this.engine.usedMemory;
+  }
+
+  /** The limit on the texts of loaded scripts, and separately on those of cached scripts and of libraries. */
+  get textBytesMax(): number {
+    return Math.max(
+      Math.floor(this.node.diagnostics.memoryWatch.budgetBytes * scriptTextShare),
+      scriptTextBytesMin,
+    );
   }
 
   luaModule(): WebAssembly.Module {
@@ -137,6 +153,12 @@ export class Scripts implements ScriptHost {
   flush(): void {
     this.renewRuntime();
     this.cache.clear();
+  }
+
+  /** Returns whether SCRIPT LOAD may keep this script beside the others. */
+  hasRoomToLoad(text: string): boolean {
+    if (this.cache.findText(text)?.isLoaded === true) return true;
+    return this.cache.loadedBytes + countedBytes(text) <= this.textBytesMax;
   }
 
   /**
@@ -240,6 +262,8 @@ export class Scripts implements ScriptHost {
     run.setCalled(script.name, script.flags, false);
     const reply = this.call(runtime, run, script.reference as number);
     if (runtime.isWorn) this.renewRuntime();
+    // Only a long script can exceed the limit of the cache on its own.
+    if (script.text.length > scriptTextBytesMin) this.cache.trim();
     return reply;
   }
 

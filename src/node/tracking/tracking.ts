@@ -19,6 +19,8 @@ import { Sweeper } from "./sweeper.ts";
 export class Tracking {
   /** True while messages or broadcasts may be waiting. */
   isFlushDue = false;
+  /** About what the prefixes of all clients take. It counts as memory of clients. */
+  private prefixMemoryBytes = 0;
   /** By the lower 32 bits of their IDs, which is what the engine keeps. */
   private readonly clients = new Map<number, Client>();
   private readonly broadcasts = new Broadcasts();
@@ -36,6 +38,7 @@ export class Tracking {
   ) {
     this.messages = new InvalidationMessages(node, parts.publisher, parts.scripts);
     this.sweeper = new Sweeper(node, () => this.clients.size > 0, afterChanges);
+    node.limits.addHolder(() => this.prefixMemoryBytes);
   }
 
   get clientCount(): number {
@@ -48,8 +51,12 @@ export class Tracking {
 
   /** Replaces the client's options and adds to its prefixes. Returns false when memory is short. */
   enable(client: Client, options: TrackingOptions, added: readonly string[]): boolean {
-    const { engine } = this.node;
+    const { engine, limits } = this.node;
+    const addedBytes = memoryOf(added);
+    // Like subscriptions, prefixes leave half of the clients' memory for replies.
+    if (addedBytes > 0 && addedBytes > limits.roomBytes - limits.shareBytes / 2) return false;
     if (!engine.tracking.open()) return false;
+    this.prefixMemoryBytes += addedBytes;
     const { mode } = options;
     const { handle, tracking: before } = client;
     const prefixes = [...(before?.prefixes ?? []), ...added].sort();
@@ -69,6 +76,7 @@ export class Tracking {
     if (client.tracking === undefined) return;
     const { engine } = this.node;
     for (const prefix of client.tracking.prefixes) this.broadcasts.remove(client, prefix);
+    this.prefixMemoryBytes -= memoryOf(client.tracking.prefixes);
     if (this.broadcasts.size === 0) engine.setSetting(Setting.Broadcasts, 0);
     client.tracking = undefined;
     this.clients.delete(client.id >>> 0);
@@ -155,4 +163,11 @@ function encodeKeys(keys: readonly string[]): Uint8Array {
   let text = `*${keys.length}\r\n`;
   for (const key of keys) text += `$${key.length}\r\n${key}\r\n`;
   return latin1(text);
+}
+
+/** A prefix has a record with a set and a map, of about this size. */
+const bytesPerPrefix = 400;
+
+function memoryOf(prefixes: readonly string[]): number {
+  return prefixes.reduce((sum, { length }) => sum + length + bytesPerPrefix, 0);
 }

@@ -17,7 +17,7 @@ import {
   verbatim,
 } from "../../base/redis/reply.ts";
 import type { ClientLink } from "../../node/clients/client.ts";
-import { badClientName, isClientName } from "../../node/commands/client-name.ts";
+import { nameFault } from "../../node/commands/client-name.ts";
 import { notAnInteger, parseNumber, syntaxError } from "../../node/commands/host-call.ts";
 
 const trackingFlags = ["bcast", "optin", "optout", "noloop"];
@@ -64,7 +64,8 @@ export class ClientSettings {
       else if (option === "setname" && at + 1 < words.length) name = words[++at] ?? "";
       else return error(`ERR Syntax error in HELLO option '${words[at]}'`);
     }
-    if (!isClientName(name)) return badClientName;
+    const fault = nameFault(name);
+    if (fault !== undefined) return fault;
     this.name = name;
     this.protocol = protocol;
     return bulkMap([
@@ -87,9 +88,7 @@ export class ClientSettings {
       case "info":
         return this.describe();
       case "setname":
-        if (!isClientName(first)) return badClientName;
-        this.name = first;
-        return ok;
+        return this.setName(first);
       case "getname":
         return this.name === "" ? nullValue : bulk(this.name);
       case "setinfo":
@@ -126,11 +125,17 @@ export class ClientSettings {
     );
   }
 
+  private setName(name: string): ReplyValue {
+    const fault = nameFault(name);
+    if (fault === undefined) this.name = name;
+    return fault ?? ok;
+  }
+
   private setInfo(attribute: string, value: string): ReplyValue {
     if (!/^lib-(?:name|ver)$/i.test(attribute))
       return error(`ERR Unrecognized option '${attribute}'`);
-    if (!isClientName(value))
-      return error(`ERR ${attribute} cannot contain spaces, newlines or special characters.`);
+    const fault = nameFault(value, attribute);
+    if (fault !== undefined) return fault;
     if (attribute.toLowerCase() === "lib-name") this.library = value;
     else this.libraryVersion = value;
     return ok;

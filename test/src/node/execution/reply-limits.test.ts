@@ -118,7 +118,7 @@ test("a woken client is closed for its own reply, not the one that woke it", () 
 
 test("CLIENT LIST stops repeating a client at the limit", () => {
   const { user } = start("memory");
-  user.say(`CLIENT SETNAME ${"n".repeat(60_000)}`);
+  user.say(`CLIENT SETNAME ${"n".repeat(1000)}`);
   expect(user.say(`CLIENT LIST ID${` ${user.client.id}`.repeat(30_000)}`)).toBe(refusal);
 });
 
