@@ -8,6 +8,7 @@ import { assert } from "../base/assert.ts";
 import { toByteText } from "../base/bytes/bytes.ts";
 import type { Logger } from "../base/log.ts";
 import type { Configuration } from "../config/configuration.ts";
+import { databaseCount } from "../config/database-count.ts";
 import { SystemClock } from "../io/clock.ts";
 import { PolledLoop } from "../io/epoll/loop.ts";
 import { type EventLoop, runtimeLoop } from "../io/event-loop.ts";
@@ -244,14 +245,4 @@ export class ServerProcess {
     }
     this.listener?.close();
   }
-}
-
-/**
- * Cluster nodes have `cluster-databases`. With 1, clients can use only database 0, but files with keys in others must
- * still load, so that the start can end with the message of Redis.
- */
-function databaseCount(configuration: Configuration): number {
-  const clusterDatabases = configuration.get("cluster-databases");
-  const isShared = configuration.get("cluster-enabled") && clusterDatabases > 1;
-  return isShared ? clusterDatabases : configuration.get("databases");
 }

@@ -5,6 +5,7 @@ import { Logger } from "../base/log.ts";
 import { CommandTable, sentinelRows } from "../commands/table.ts";
 import { parseCommandLine } from "../config/command-line.ts";
 import { Configuration } from "../config/configuration.ts";
+import { databaseProblems } from "../config/database-count.ts";
 import type { ConfigEnvironment, Outcome } from "../config/directive.ts";
 import { type LoadFailure, loadFailureText } from "../config/errors.ts";
 import { loadConfiguration } from "../config/load.ts";
@@ -64,7 +65,7 @@ export function loadStart(
   });
   remembering.end();
   if (failure !== undefined) return refuse(failure);
-  const problems = [...startProblems(configuration)];
+  const problems = [...startProblems(configuration), ...databaseProblems(configuration)];
   if (configuration.get("save").length > 0 && isInDeletedDirectory()) {
     problems.push("The current directory was deleted, so nothing could be saved. Set 'dir'.");
   }

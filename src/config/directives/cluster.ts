@@ -1,5 +1,4 @@
 /** Defines the directives of a cluster node. The comment on each one is its description in the manual. */
-import { databasesMax } from "../../base/limits.ts";
 import { HOST_NAME_LENGTH_MAX, isAddressText, isAnnouncedName } from "../../base/net/address.ts";
 import { isIpv4, isIpv6 } from "../../base/net/ip.ts";
 import { parseNetworks } from "../../base/net/networks.ts";
@@ -12,7 +11,7 @@ import {
   optionalText,
   permissions,
   portNumber,
-  range,
+  positive,
   text,
   textWhere,
   unsigned64,
@@ -24,7 +23,7 @@ export const clusterDirectives = {
   /** Runs the server as a node of a cluster. */
   "cluster-enabled": yesOrNo(false, { immutable: true }),
   /** The number of databases in a cluster, which must be the same on all nodes, so more than 1 excludes Redis nodes. */
-  "cluster-databases": integer(1, range(1n, BigInt(databasesMax)), "count", { immutable: true }),
+  "cluster-databases": integer(1, positive, "count", { immutable: true }),
   /** The file in which the node stores its identity and its view of the cluster. */
   "cluster-config-file": text("nodes.conf", { immutable: true }),
   /** How long a node may fail to answer before the others suspect that it has failed. */

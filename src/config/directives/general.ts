@@ -2,13 +2,13 @@
  * Defines the directives for the process, its log, and the diagnosis of slow commands. The comment on each one is its
  * description in the manual.
  */
-import { databasesMax } from "../../base/limits.ts";
 import { defaultReportedVersion, isVersion } from "../../base/version.ts";
 import {
   enumeration,
   integer,
   natural,
   optionalText,
+  positive,
   range,
   text,
   textWhere,
@@ -57,7 +57,7 @@ export const generalDirectives = {
   /** Ends the process with an exit code after an internal error, instead of aborting it. */
   "use-exit-on-panic": yesOrNo(false, { hidden: true }),
   /** The number of databases that `SELECT` can choose from; a cluster node uses `cluster-databases` instead. */
-  databases: integer(16, range(1n, BigInt(databasesMax)), "count", { immutable: true }),
+  databases: integer(16, positive, "count", { immutable: true }),
   /** Prints the logo at the start even if the log does not go to a terminal. */
   "always-show-logo": yesOrNo(false, { immutable: true }),
   /** Replaces the command line that `ps` shows by the text of `proc-title-template`. */

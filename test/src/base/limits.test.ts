@@ -154,8 +154,3 @@ test("included files count together", () => {
     reason: expect.stringContaining("included files are larger than"),
   });
 });
-
-test.each(["databases", "cluster-databases"])("%s 2000000000 is refused", (name) => {
-  expect(loadFile(() => `${name} 1000000\n`)).toBeUndefined();
-  expect(loadFile(() => `${name} 2000000000\n`)).toMatchObject({ error: { code: "out-of-range" } });
-});
