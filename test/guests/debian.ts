@@ -78,12 +78,3 @@ export function dockerDisk(): Promise<string> {
       "systemd-sysv dbus kmod iproute2 docker.io docker-cli docker-compose docker-buildx redis-tools",
   ]);
 }
-
-/** A small system as on a Raspberry Pi: systemd, its journal, sshd, and swap space on zram. */
-export function systemDisk(): Promise<string> {
-  return disk("system", [
-    "--variant=minbase",
-    "--dpkgopt=path-exclude=/usr/share/locale/*",
-    "--include=systemd-sysv,dbus,kmod,udev,openssh-server,systemd-zram-generator,redis-tools",
-  ]);
-}

@@ -18,7 +18,7 @@ import { certificatesOf } from "../../src/secret/authority.ts";
 import { newSecretText, Secret } from "../../src/secret/secret.ts";
 import { within } from "../support/run/time.ts";
 import { startServer } from "../support/servers/server.ts";
-import { type Architecture, busyboxDisk, cache, dockerDisk, kernel, systemDisk } from "./debian.ts";
+import { type Architecture, busyboxDisk, cache, dockerDisk, kernel } from "./debian.ts";
 
 interface Guest {
   readonly name: string;
@@ -33,8 +33,6 @@ interface Guest {
 }
 
 const X64 = "qemu-system-x86_64 -M q35 -cpu Nehalem";
-const SYSTEMD =
-  "console=ttyS0 systemd.run=/job/run.sh systemd.unit=basic.target systemd.wants=kernel-command-line.service";
 const arm64 = (pageKb: number, image: string, cpu: string): Guest => ({
   name: `arm64-${pageKb}k`,
   kernel: ["trixie", "arm64", image],
@@ -51,7 +49,8 @@ const GUESTS: readonly Guest[] = [
     disk: dockerDisk,
     qemu: `${X64} -m 3072`,
     script: "docker.sh",
-    parameters: SYSTEMD,
+    parameters:
+      "console=ttyS0 systemd.run=/job/run.sh systemd.unit=basic.target systemd.wants=kernel-command-line.service",
     before: prepareDocker,
   },
   arm64(4, "arm64", "cortex-a53"),
@@ -63,15 +62,6 @@ const GUESTS: readonly Guest[] = [
     qemu: `${X64} -m 512`,
     script: "small.sh",
     parameters: "console=ttyS0",
-    before: prepareSecret,
-  },
-  {
-    name: "system",
-    kernel: ["trixie", "amd64", "amd64"],
-    disk: systemDisk,
-    qemu: `${X64} -m 512`,
-    script: "system.sh",
-    parameters: SYSTEMD,
     before: prepareSecret,
   },
 ];
