@@ -7,8 +7,8 @@
  *   another 32nd of the budget is used. Other clients run between the steps.
  * - If an allocation would reach into the last sixteenth, the work is done at once.
  *
- * A pass empties either sparse slabs, or a window of addresses (`base/window.ts`). The latter begins when no long run of
- * free pages is left, which also makes memory tight, and is done at once if an allocation has missed its run.
+ * A pass empties either sparse slabs, or a window of addresses (`base/window.ts`). The latter begins when no long run
+ * of free pages is left, which also makes memory tight, and is done at once if an allocation has missed its run.
  */
 import { countObjects, missedRunPages, slabSlackBytes } from "../base/memory";
 import {

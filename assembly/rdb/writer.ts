@@ -62,8 +62,8 @@ function canGrow(stream: ByteStream, bytes: usize): bool {
 
 export class RdbWriter {
   /**
-   * Whether the stream may move to the spare region (`base/pages.ts`) when memory is short. That is allowed only between
-   * commands, because a command may have counted on the region for its reply.
+   * Whether the stream may move to the spare region (`base/pages.ts`) when memory is short. That is allowed only
+   * between commands, because a command may have counted on the region for its reply.
    */
   static mayUseSpare: bool = false;
   static stream: usize = 0;

@@ -5,7 +5,7 @@
  * Records are written to the end of `main`. While a big value is partly written there, other records that must be
  * saved are written to `side`, which is appended to `main` after the value.
  *
- * When the allocator has no room for `main`, it moves to the spare region (`rdb/writer.ts`) until the host has taken it.
+ * When the allocator has no room for `main`, it moves to the spare region (`rdb/writer.ts`) until the host takes it.
  */
 import { ByteStream } from "../base/frame";
 import { alloc, canBorrow, free, resize } from "../base/memory";

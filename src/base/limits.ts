@@ -110,7 +110,7 @@ export const settingsLineBytesMax = 2 * 1024 * 1024;
 export const settingValueBytesMax = 256 * 1024;
 export const userBytesMax = 1024 * 1024;
 export const usersBytesMax = 12 * 1024 * 1024;
-/** The part of a node's budget that the rules of all users may take, as text. In memory they take several times that. */
+/** The part of a node's budget for the rules of all users, as text. In memory they take several times that. */
 export const usersShare = 1 / 128;
 /** The least memory with which the engine works. */
 export const engineBytesMin = 16 * 1024 * 1024;
@@ -163,7 +163,7 @@ export const clientsBytesMin = 16 * 1024 * 1024;
 export const hostReplyCopies = 3;
 /** The part of a node's budget that the texts of loaded scripts, of cached ones, and of libraries may each take. */
 export const scriptTextShare = 1 / 64;
-/** The least that each of them may take on a small machine, and the most that the cache of EVAL takes on a large one. */
+/** The least that each may take on a small machine, and the most that the cache of EVAL takes on a large one. */
 export const scriptTextBytesMin = 2 * 1024 * 1024;
 export const evalTextBytesMax = 32 * 1024 * 1024;
 /** Memory that one instance of Lua may use. A script that needs more gets an error. */

@@ -120,8 +120,8 @@ async function refusing(count: number): Promise<Instance> {
   return instance;
 }
 
-test("a snapshot fails or can be loaded, whichever allocation fails", async () => {
-  let failed = 0;
+test("a snapshot that has begun can be loaded, whichever allocation fails", async () => {
+  let begun = 0;
   for (let count = 0; count < 12; count++) {
     const instance = await refusing(count >> 1);
     const { snapshot } = instance.engine;
@@ -139,10 +139,11 @@ test("a snapshot fails or can be loaded, whichever allocation fails", async () =
     const lost = snapshot.failed;
     snapshot.end();
     entry(instance.build, "limitMemoryChecks")(0xffff_ffff);
-    if (lost) failed++;
-    else expect(loadAll(instance.engine, Buffer.concat(parts))).toBe(LoadStatus.Done);
+    begun++;
+    expect(lost).toBe(false);
+    expect(loadAll(instance.engine, Buffer.concat(parts))).toBe(LoadStatus.Done);
   }
-  expect(failed).toBeGreaterThan(0);
+  expect(begun).toBe(10);
 });
 
 test("keys are evicted even without memory for the list of candidates", async () => {

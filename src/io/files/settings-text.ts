@@ -1,4 +1,4 @@
-/** Reads configuration and ACL files within their size limits, so that a wrong file cannot take the machine's memory. */
+/** Reads configuration and ACL files within their size limits, so that a wrong file cannot use up the memory. */
 import { latin1Text } from "../../base/bytes/bytes.ts";
 import { settingsFileBytesMax, settingsLineBytesMax, settingsLinesMax } from "../../base/limits.ts";
 import { encodingProblem } from "../../base/text/saved-text.ts";
@@ -7,7 +7,7 @@ import { failure, type Outcome, success } from "../../config/directive.ts";
 const pieceBytes = 64 * 1024;
 const advice = "Check that it is the right file";
 
-/** Returns one character for each byte. `read` fills a buffer from its start, and returns the count, or 0 at the end. */
+/** Returns one character for each byte. `read` fills a buffer, and returns the count of bytes, or 0 at the end. */
 export function readSettingsText(read: (piece: Uint8Array) => number): Outcome<string, string> {
   const piece = new Uint8Array(pieceBytes);
   let text = "";

@@ -149,3 +149,16 @@ test.each(["SET", "DEL"])("%s waits for a snapshot that cannot copy its key", as
   expect(session.replies()).toEqual([name === "SET" ? "OK" : 1]);
   expect(await digestOfFile(file)).toBe(digest);
 });
+
+test("a record that fits neither a gap nor the spare region fails the snapshot, and only that", async () => {
+  const { instance, engine, session } = await start();
+  session.call("HSET", "hash", "field", "e".repeat(7 * megabyte));
+  session.call("SET", "string", "s".repeat(900_000));
+  pinMemory(instance, 0);
+  expect(engine.snapshot.begin(header, NOW)).toBe(true);
+  while (engine.snapshot.next(100_000)) takeSnapshotBytes(engine);
+  expect(engine.snapshot.failed).toBe(true);
+  engine.snapshot.end();
+  expect(session.call("MGET", "string", "string")).toEqual(Array(2).fill("s".repeat(900_000)));
+  expect(sound(instance)).toBe(true);
+});
