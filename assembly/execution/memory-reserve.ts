@@ -134,6 +134,8 @@ export function replicasHaveRoom(row: CommandRow, bytes: usize): bool {
   recoverFor(<usize>needed);
   for (let tries: u32 = 0; memoryLeft() < needed; tries++) {
     if (<f64>bytes > memoryMax() / 8 || !freeForAllocation(tries, <usize>needed)) return false;
+    // Small keys free no pages until their slabs are packed.
+    recoverFor(<usize>needed);
   }
   return true;
 }
