@@ -15,14 +15,14 @@ const lineFeed = 0x0a;
 
 /**
  * Returns true if the bytes after `start`, where the last complete command or transaction ends, are just the beginning
- * of one more. Trailing zeros are allowed: they appear when the file system extended the file but did not write the
- * data.
+ * of one more. Trailing blank bytes are allowed: they appear when the file system extended the file but did not write
+ * the data.
  *
  * A corrupt length field looks similar, because its argument seems to swallow all later commands. The tail therefore
  * does not count as torn if any of its lines starts a valid sequence of commands that runs to the end of the file.
  */
 export function isTorn(file: ReadableFile, start: number): boolean {
-  const end = endWithoutZeros(file, start);
+  const end = endWithoutBlanks(file, start);
   const scanner = new AofScanner(start);
   if (scanUntil(file, scanner, { start, end }) !== undefined) return false;
   // Complete commands follow `start`, so the load stopped for another reason, such as a lack of memory.
@@ -69,10 +69,15 @@ function findCommand(file: ReadableFile, start: number, end: number): number {
   return end;
 }
 
-function endWithoutZeros(file: ReadableFile, start: number): number {
+/** Space that was never written reads as zeros, or as 0xFF on erased flash memory. */
+export function isBlank(byte: number): boolean {
+  return byte === 0 || byte === 0xff;
+}
+
+function endWithoutBlanks(file: ReadableFile, start: number): number {
   for (let end = file.length; end > start;) {
     const from = Math.max(start, end - chunkBytes);
-    const last = file.read(from, end - from).findLastIndex((byte) => byte !== 0);
+    const last = file.read(from, end - from).findLastIndex((byte) => !isBlank(byte));
     if (last >= 0) return from + last + 1;
     end = from;
   }

@@ -9,7 +9,7 @@ import { latin1Text } from "../base/bytes/bytes.ts";
 import { loadChunkBytes } from "../base/limits.ts";
 import type { ReadableFile } from "./aof-markers.ts";
 import { type Annotation, AofScanner } from "./aof-scan.ts";
-import { scanUntil } from "./aof-tail.ts";
+import { isBlank, scanUntil } from "./aof-tail.ts";
 import { ReserveFormat, reserveSign } from "./reserve-format.ts";
 
 /** The smallest unit that a disk writes atomically. */
@@ -158,14 +158,14 @@ function isShortGap(format: ReserveFormat, { text, start }: Annotation): boolean
 }
 
 /**
- * Returns true if no data follows `length`. Filler that was being added or removed at a power cut can read as zeros.
+ * Returns true if no data follows `length`. Filler that was being added or removed at a power cut can read as blank.
  */
 function isUnused(file: ReadableFile, format: ReserveFormat, length: number): boolean {
   for (let start = length; start < file.length; start += loadChunkBytes) {
     const chunk = file.read(start, loadChunkBytes);
     const filler = format.filler(start, start + chunk.length);
     if (start === length && chunk[0] === reserveSign) filler[0] = reserveSign;
-    if (chunk.some((byte, at) => byte !== 0 && byte !== filler[at])) return false;
+    if (chunk.some((byte, at) => !isBlank(byte) && byte !== filler[at])) return false;
   }
   return true;
 }

@@ -27,6 +27,11 @@ export interface AofManifest {
    */
   readonly baseBytes?: number | undefined;
   /**
+   * The files of commands that were not empty when a server last stopped in order. Their lines end with `filled yes`,
+   * which Redis ignores. The length is not recorded, because operators may shorten such a file.
+   */
+  readonly filledNames?: readonly string[] | undefined;
+  /**
    * The incremental files, oldest first. New writes go to the last one. There is at least one once the server has
    * opened the append-only file.
    */
@@ -94,6 +99,7 @@ const invalid = "Invalid AOF manifest file format";
 class ManifestParser implements AofManifest {
   base: AofFileEntry | undefined;
   baseBytes: number | undefined;
+  filledNames: string[] | undefined;
   readonly increments: AofFileEntry[] = [];
   readonly history: AofFileEntry[] = [];
 
@@ -120,6 +126,10 @@ class ManifestParser implements AofManifest {
       return invalid;
     }
     if (type[0] === "b") this.baseBytes = Number(fields.get("bytes")) || undefined;
+    if (fields.get("filled") === "yes") {
+      this.filledNames ??= [];
+      this.filledNames.push(name);
+    }
     return this.add({ name, sequence }, type[0] as string);
   }
 
@@ -144,11 +154,14 @@ class ManifestParser implements AofManifest {
   }
 }
 
-export function formatManifest({ base, baseBytes, history, increments }: AofManifest): string {
+export function formatManifest(manifest: AofManifest): string {
+  const { base, baseBytes, filledNames, history, increments } = manifest;
+  const filled = new Set(filledNames);
   const line =
     (type: string, suffix = "") =>
     ({ name, sequence }: AofFileEntry): string =>
-      `file ${needsQuotes(name) ? quote(name) : name} seq ${sequence} type ${type}${suffix}\n`;
+      `file ${needsQuotes(name) ? quote(name) : name} seq ${sequence} type ${type}${suffix}` +
+      `${filled.has(name) ? " filled yes" : ""}\n`;
   const length = baseBytes && base?.name.endsWith(".aof") ? ` bytes ${baseBytes}` : "";
   const first = base === undefined ? [] : [line("b", length)(base)];
   return [...first, ...history.map(line("h")), ...increments.map(line("i"))].join("");

@@ -112,6 +112,7 @@ export function openDataServices(node: BareNode, tls?: ServerTls, loop?: PolledL
     openReplay: (source, start, events) => AofReplay.open(node, source, start, events),
     appendFiles: { ...diskAppendFiles, room },
     aside,
+    keepUnloaded: () => dataFiles.keepUnloadedLog(),
     files,
     snapshots,
     loader,

@@ -28,6 +28,7 @@ import { judgeFiles } from "../../persistence/recovery.ts";
 import { StreamIndex } from "../../persistence/stream-index.ts";
 import { changedFrom } from "./changed-bytes.ts";
 import { isManifestPath, restoreManifest } from "./lost-manifest.ts";
+import { acceptEmptyEnd, findMissingData, repairMissingData } from "./missing-data.ts";
 import { answerOptions, confirm, printLine } from "./options.ts";
 import { checkRdbFile } from "./rdb.ts";
 
@@ -167,6 +168,11 @@ async function checkManifest(request: Request): Promise<CheckResult> {
   const { base, increments } = manifest;
   const files = base === undefined ? increments : [base, ...increments];
   if (files.length === 0) return failed("The AOF manifest lists no files");
+  const missing = findMissingData(request.path, manifest);
+  if (missing !== undefined)
+    return repairMissingData(request.path, manifest, missing, request.fix)
+      ? checkManifest(request)
+      : failed("The AOF files are not complete");
   for (const [index, file] of files.entries()) {
     if (file === increments[0]) printLine("Start to check INCR files.");
     const result = await checkPart(
@@ -182,6 +188,8 @@ async function checkManifest(request: Request): Promise<CheckResult> {
     if (!result.ok) return result;
     printLine(result.text);
   }
+  // A repair may have cut off all of the last file.
+  if (!acceptEmptyEnd(request.path, manifest)) return failed("The AOF files are not complete");
   // Whoever goes back in time has been told to edit the manifest.
   const manifestText = request.secondsMax === undefined ? text.value : "";
   return (

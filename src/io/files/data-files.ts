@@ -128,6 +128,26 @@ export class DiskDataFiles implements DataFiles {
     return undefined;
   }
 
+  /** Keeps the append-only files that this process has not loaded. Returns the reason if that fails. */
+  keepUnloadedLog(): string | undefined {
+    const name = this.configuration.get("appenddirname");
+    let kept = `${name}.unloaded`;
+    for (let number = 2; existsSync(pathBytes(kept)); number++) kept = `${name}.unloaded-${number}`;
+    const failure = failureOf(() => {
+      this.copyAppendOnly(kept);
+      syncDirectory(dirname(kept));
+    });
+    if (failure !== undefined) {
+      attempt(() => rmSync(pathBytes(kept), { recursive: true }));
+      return `${name} was never loaded, and cannot be kept as ${kept}: ${failure}. Move it away`;
+    }
+    this.log.warning(
+      `The server started with 'appendonly no', so ${name} may have writes that it lacks. ` +
+        `Those files are kept in ${kept}. Delete that folder if you do not need them.`,
+    );
+    return undefined;
+  }
+
   private copyAppendOnly(directory: string): void {
     mkdirSync(pathBytes(directory), { recursive: true, mode: privateMode(directory, "folder") });
     // Servers with different names for their files may share a directory.

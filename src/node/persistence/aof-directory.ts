@@ -23,7 +23,9 @@ import {
   parseManifest,
   voidMarkerPath,
 } from "../../persistence/manifest.ts";
+import { findEmptiedFile, findUnlistedFile } from "../../persistence/missing-data.ts";
 import type { AppendFile, AppendFiles } from "./append-files.ts";
+import { checkCommand } from "./check-command.ts";
 import type { SnapshotFiles, SnapshotSource } from "./files.ts";
 import { type Deletion, deletionsIn } from "./undone-deletions.ts";
 
@@ -60,6 +62,8 @@ export class AofDirectory {
   /** The manifest as it is on disk. */
   manifest: AofManifest = emptyManifest;
   private isRead = false;
+  /** False while the files may have data that this process has never had, as after a start with `appendonly no`. */
+  mayReplace = false;
   /** True unless `read` has found a manifest that lists files, or `keepUnlisted` has renamed those in the directory. */
   private mayHaveUnlisted = true;
   /** Queue of manifest saves. The first entry is in progress, and the others wait for it. */
@@ -82,6 +86,7 @@ export class AofDirectory {
       readonly files: SnapshotFiles;
       readonly log: Logger;
       readonly aside?: WriteKeeper | undefined;
+      readonly keepUnloaded?: (() => string | undefined) | undefined;
     },
   ) {}
 
@@ -160,8 +165,37 @@ export class AofDirectory {
     const [base] = bases;
     if (base === undefined || increments.length === 0) return undefined;
     const loss = `The AOF manifest file ${this.manifestPath} is missing or lists no files`;
-    const advice = `Write a new manifest with: atoll check-aof --fix ${this.manifestPath}`;
+    const advice = `Write a new manifest with: ${checkCommand(this.configuration, "--fix")}`;
     return { lines: [`${loss}, but ${base.name} has data. ${advice}`], damaged: "aof" };
+  }
+
+  /** Returns a fault if a listed file has been emptied, or if the manifest has lost a line. */
+  findMissingData(): StartFault | undefined {
+    const { configuration, manifest } = this;
+    const { appendFiles } = this.modules;
+    const sizeOf = (name: string): number => appendFiles.size(this.pathOf({ name }));
+    // The manifest of a checked log has a checksum, which reveals a lost line.
+    const names = hasCheckedLog(configuration) ? [] : appendFiles.list(this.path);
+    const folder = { names: typeof names === "string" ? [] : names, appendFilename: this.fileName };
+    const missing = findEmptiedFile(manifest, sizeOf) ?? findUnlistedFile(manifest, folder, sizeOf);
+    if (missing === undefined) return undefined;
+    const advice = `See the choices with: ${checkCommand(configuration)}`;
+    return { lines: [`${missing.text}.`, advice], damaged: "aof" };
+  }
+
+  /**
+   * Records in the manifest which files have commands, for `findMissingData`. A node with a checked log has a fuller
+   * record in nodes.conf. A failure only leaves the next start without this check.
+   */
+  noteFilledFiles(): void {
+    if (hasCheckedLog(this.configuration) || this.isSaving) return;
+    const filledNames = this.entries
+      .filter((entry) => !entry.name.endsWith(".rdb") && this.usedBytes(entry) > 0)
+      .map(({ name }) => name);
+    // An operator may have replaced the files of the running server.
+    if (!this.hasManifest(this.textOf(this.manifest))) return;
+    if (filledNames.join() !== (this.manifest.filledNames ?? []).join())
+      this.saveNow({ ...this.manifest, filledNames });
   }
 
   /** Returns a fault if the files are marked as outdated. */
@@ -260,7 +294,7 @@ export class AofDirectory {
 
   private textOf(manifest: AofManifest): string {
     return hasCheckedLog(this.configuration)
-      ? withChecksum(formatManifest(manifest), manifestComment)
+      ? withChecksum(formatManifest({ ...manifest, filledNames: undefined }), manifestComment)
       : formatManifest({ ...manifest, baseBytes: undefined });
   }
 
@@ -436,6 +470,10 @@ export class AofDirectory {
     return voidMarkerPath(this.path);
   }
 
+  get hasManifestFile(): boolean {
+    return this.modules.appendFiles.exists(this.manifestPath);
+  }
+
   get isVoid(): boolean {
     return this.modules.appendFiles.exists(this.voidPath);
   }
@@ -489,6 +527,11 @@ export class AofDirectory {
     const failure = this.modules.appendFiles.makeDirectory(this.path);
     if (failure !== undefined)
       return `Can't open or create append-only dir ${this.path}: ${failure}`;
+    if (!this.mayReplace && !this.isEmpty && !hasCheckedLog(this.configuration)) {
+      const unkept = this.modules.keepUnloaded?.();
+      if (unkept !== undefined) return unkept;
+    }
+    this.mayReplace = true;
     return this.mayHaveUnlisted ? this.keepUnlisted() : undefined;
   }
 

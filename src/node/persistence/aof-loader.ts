@@ -11,7 +11,7 @@ import {
   refill,
   type StrayFiller,
 } from "../../persistence/log-end.ts";
-import { type AofFileEntry, type AofManifest, manifestName } from "../../persistence/manifest.ts";
+import type { AofFileEntry, AofManifest } from "../../persistence/manifest.ts";
 import {
   changeText,
   findChange,
@@ -23,6 +23,7 @@ import type { NodeModules } from "../modules.ts";
 import { hasCheckedLog } from "./aof-directory.ts";
 import { type OpenReplay, type ReplayOutcome, refusalCause } from "./aof-replay.ts";
 import type { AppendFiles } from "./append-files.ts";
+import { checkCommand } from "./check-command.ts";
 import type { SnapshotFiles, SnapshotSource } from "./files.ts";
 import type { DatasetLoader, LoadProgress } from "./loader.ts";
 
@@ -146,14 +147,6 @@ export class AofLoader {
     }
     const bytes = source.length;
     source.close();
-    if (bytes === 0 && name.endsWith(".base.rdb")) {
-      // A zero-length base file is damaged, because even an RDB file without keys has a header. Redis starts anyway. In
-      // a site we report the damage instead, since another node has a complete copy.
-      const fault = `Error reading the RDB base file ${name}: it is empty, so its keys are lost`;
-      if (this.node.configuration.get("cluster-bus-site") !== "")
-        return { lines: [fault], damaged: "aof" };
-      this.node.log.warning(fault);
-    }
     if (isBase) this.baseBytes = bytes;
     return { name, path, bytes, isBase, sum: this.modules.sumOf(entry), startedMs: 0 };
   }
@@ -391,11 +384,9 @@ export class AofLoader {
     const span = findChange(source, plainPattern);
     source.close();
     if (span === undefined) return undefined;
-    const { configuration } = this.node;
-    const manifest = `${configuration.get("appenddirname")}/${manifestName(configuration.get("appendfilename"))}`;
     const lines = [
       `${changeText(name, span)}, so it cannot be loaded.`,
-      `Restore a backup, or see the other choices with: atoll check-aof ${manifest}`,
+      `Restore a backup, or see the other choices with: ${checkCommand(this.node.configuration)}`,
     ];
     return { lines, damaged: "aof" };
   }
@@ -422,7 +413,7 @@ export class AofLoader {
       const lines = [
         `The append only file ${place}, is damaged: ${cutBytes} bytes follow the last valid command.`,
         `Bad file format reading the append only file ${file.name}: make a backup of your AOF file, ` +
-          "then use ./redis-check-aof --fix <filename.manifest>",
+          `then use ${checkCommand(configuration, "--fix")}`,
       ];
       return { lines, damaged: "aof-end" };
     }
@@ -447,8 +438,8 @@ export class AofLoader {
       const lines = [
         `The append only file ${file.name}, at offset ${offset}, has an incomplete command of ${cutBytes} bytes.`,
         `Unexpected end of file reading the append only file ${file.name}. ` +
-          "You can: 1) Make a backup of your AOF file, then use ./redis-check-aof --fix <filename.manifest>. 2) " +
-          "Alternatively you can set the 'aof-load-truncated' configuration option to yes and restart the server.",
+          "Set the 'aof-load-truncated' configuration option to yes and restart the server. " +
+          `Or make a backup of your AOF file, then use ${checkCommand(this.node.configuration, "--fix")}`,
       ];
       return { lines, damaged: "aof-end" };
     }

@@ -1,4 +1,5 @@
 /** Compacts the append-only file, automatically or for BGREWRITEAOF. Used by `AppendOnly`. */
+import { Stat } from "../../../assembly/abi.ts";
 import { Gate } from "../../../assembly/settings.ts";
 import { backOff } from "../../base/backoff.ts";
 import {
@@ -32,6 +33,8 @@ export type RewriteStart = "started" | "scheduled" | "busy" | "failed";
  * `firstKept`.
  */
 interface Rewrite {
+  /** The value of `Stat.Dirty` when the rewrite began. */
+  readonly changes: number;
   readonly base: AofFileEntry;
   /**
    * The new incremental file. Undefined if `appendonly` is off, in which case BGREWRITEAOF creates only a base file.
@@ -69,8 +72,8 @@ export interface RewrittenLog {
    * would appear to be ahead. Returns false if the sync fails.
    */
   secureMarkers(): boolean;
-  /** Called when the base file is complete; `bytes` is its length. */
-  onRewritten(bytes: number): void;
+  /** Called when the base file is complete; `bytes` is its length, and `changes` is `Stat.Dirty` at its beginning. */
+  onRewritten(bytes: number, changes: number): void;
   onFailed(): void;
 }
 
@@ -291,6 +294,7 @@ export class AofRewriter {
       firstKept: next?.entry,
       startedMs: node.clock.steadyMs(),
       memory: 0,
+      changes: node.engine.counters.stat(Stat.Dirty),
       file: undefined,
       isUnlisted: log.isOutdated,
     };
@@ -372,7 +376,7 @@ export class AofRewriter {
       (fault) => {
         if (this.current !== rewrite) return;
         if (fault === undefined) {
-          this.log.onRewritten(bytes);
+          this.log.onRewritten(bytes, rewrite.changes);
           this.noteSize(this.log.currentBytes);
           this.base = { bytes, memory: rewrite.memory };
         } else directory.removeUnlisted(base);

@@ -96,6 +96,12 @@ export class AofStart {
       if (loss !== undefined) done(loss);
       return loss !== undefined;
     }
+    const missing = directory.findMissingData();
+    if (missing !== undefined) {
+      done(missing);
+      return true;
+    }
+    directory.mayReplace = true;
     node.gates.set(Gate.Loading, true);
     const startedMs = node.clock.monotonicMs();
     const finish = (outcome: AofLoadOutcome): void => {

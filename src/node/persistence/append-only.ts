@@ -1,5 +1,5 @@
 /** The entry point to append-only persistence, which receives the node's writes from the journal. */
-import { Frame } from "../../../assembly/abi.ts";
+import { Frame, Stat } from "../../../assembly/abi.ts";
 import { Gate, Setting } from "../../../assembly/settings.ts";
 import { aofSyncPeriodMs, cronSlackMs } from "../../base/limits.ts";
 import type { StoredFile } from "../../persistence/file-sum.ts";
@@ -35,6 +35,8 @@ export type CutPoint = number | "lastPosition";
 export interface AppendOnlyModules extends AofStartModules {
   readonly snapshots: Snapshots;
   readonly aside?: WriteKeeper | undefined;
+  /** Keeps a copy of files that were never loaded, before a rewrite replaces them. Returns the reason if that fails. */
+  readonly keepUnloaded?: (() => string | undefined) | undefined;
   /** Tells replication whether snapshots for replicas are blocked now. */
   readonly blockSnapshots: (blocked: boolean) => void;
   /** Called when `fsyncedOffset` has changed: clients in WAITAOF may wait for it, here or on the primary. */
@@ -67,6 +69,8 @@ export class AppendOnly implements StartedLog {
   private delayedSyncs = 0;
   /** Set if the disk has refused the void marker: the count of failed rewrites then. The next one brings a new try. */
   private voidedAtFailures: number | undefined;
+  /** While the log is off: the count of changes (`Stat.Dirty`) when its files were last written, or at the start. */
+  loggedChanges = 0;
   /** Size of the base file and of the older incremental files. */
   private olderBytes = 0;
   /**
@@ -304,6 +308,17 @@ export class AppendOnly implements StartedLog {
     this.voidedAtFailures = directory.isVoid ? undefined : this.rewriter.failures;
   }
 
+  /**
+   * Called before the RDB file is saved. If it gets writes that the log has missed while it was off, a later start with
+   * `appendonly yes` must not load that log, and then overwrite the RDB file.
+   */
+  beforeRdbSave(): void {
+    const { directory, markers, node } = this;
+    if (this.isOn || node.journal.stream.isReplica || markers.keepsStream) return;
+    const hasMissedWrites = node.engine.counters.stat(Stat.Dirty) !== this.loggedChanges;
+    if (hasMissedWrites && directory.hasManifestFile && !directory.isVoid) directory.markVoid();
+  }
+
   /** Elsewhere, operators may replace or delete the files of a running server on purpose, as they do with Redis. */
   private get watchesFiles(): boolean {
     return this.positions !== undefined || this.node.configuration.get("cluster-bus-site") !== "";
@@ -511,7 +526,8 @@ export class AppendOnly implements StartedLog {
     return !this.markers.keepsStream || this.writer?.syncFileStart() !== false;
   }
 
-  onRewritten(bytes: number): void {
+  onRewritten(bytes: number, changes: number): void {
+    this.loggedChanges = changes;
     this.isOutdated = this.isSuspect = false;
     this.olderBytes = bytes;
     this.baseSequence = this.directory.manifest.base?.sequence ?? 0;
@@ -553,6 +569,7 @@ export class AppendOnly implements StartedLog {
   }
 
   private switchOff(): void {
+    if (this.isCurrent) this.loggedChanges = this.node.engine.counters.stat(Stat.Dirty);
     this.isOutdated = false;
     this.rewriter.stop();
     this.closeWriter();
@@ -637,6 +654,7 @@ export class AppendOnly implements StartedLog {
     this.markers.write(this.writer, true);
     this.writer?.syncNow();
     this.writer?.trim();
+    if (this.isCurrent) this.directory.noteFilledFiles();
     return undefined;
   }
 

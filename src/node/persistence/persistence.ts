@@ -245,6 +245,7 @@ export class Persistence {
   }
 
   private fileStart(): SnapshotStart {
+    this.modules.appendOnly.beforeRdbSave();
     const family = fileFamily(this.node.configuration);
     const header = snapshotHeader({
       nowMs: this.node.clock.nowMs(),
@@ -470,6 +471,7 @@ export class Persistence {
       node.log.notice(`DB loaded from disk: ${seconds.toFixed(3)} seconds`);
       node.gates.set(Gate.Loading, false);
       this.noteLoaded(outcome);
+      modules.appendOnly.loggedChanges = this.dirty;
       done(undefined, historyOf(outcome.aux, node.engine.databaseCount));
     };
     modules.loader.load(source, prepare, finish, { firstSliceMs: startLoadSliceMs });
