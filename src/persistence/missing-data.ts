@@ -38,6 +38,8 @@ export function findUnlistedFile(
   folder: { readonly names: readonly string[]; readonly appendFilename: string },
   sizeOf: SizeOf,
 ): MissingData | undefined {
+  // A listed file that does not exist is the plainer fault, and the load reports it.
+  if ([base, ...increments].some((entry) => entry && sizeOf(entry.name) < 0)) return undefined;
   const listed = new Set([base, ...increments, ...history].map((entry) => entry?.name));
   const found = numberedFiles(folder.names, folder.appendFilename);
   const first = increments[0]?.sequence ?? 0;

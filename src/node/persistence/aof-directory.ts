@@ -185,17 +185,19 @@ export class AofDirectory {
 
   /**
    * Records in the manifest which files have commands, for `findMissingData`. A node with a checked log has a fuller
-   * record in nodes.conf. A failure only leaves the next start without this check.
+   * record in nodes.conf. A failure only leaves the next start without this check. A run without writes adds nothing,
+   * because a cluster node recognizes restored files by their digest until it writes.
    */
-  noteFilledFiles(): void {
+  noteFilledFiles(hasWritten: boolean): void {
     if (hasCheckedLog(this.configuration) || this.isSaving) return;
+    const recorded = this.manifest.filledNames ?? [];
     const filledNames = this.entries
       .filter((entry) => !entry.name.endsWith(".rdb") && this.usedBytes(entry) > 0)
-      .map(({ name }) => name);
+      .map(({ name }) => name)
+      .filter((name) => hasWritten || recorded.includes(name));
     // An operator may have replaced the files of the running server.
     if (!this.hasManifest(this.textOf(this.manifest))) return;
-    if (filledNames.join() !== (this.manifest.filledNames ?? []).join())
-      this.saveNow({ ...this.manifest, filledNames });
+    if (filledNames.join() !== recorded.join()) this.saveNow({ ...this.manifest, filledNames });
   }
 
   /** Returns a fault if the files are marked as outdated. */

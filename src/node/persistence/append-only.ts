@@ -67,6 +67,8 @@ export class AppendOnly implements StartedLog {
   /** DEBUG AOF-FLUSH-SLEEP: the process sleeps this long before each write. */
   writeDelayMs = 0;
   private delayedSyncs = 0;
+  /** True once this process has appended a command. */
+  private hasWritten = false;
   /** Set if the disk has refused the void marker: the count of failed rewrites then. The next one brings a new try. */
   private voidedAtFailures: number | undefined;
   /** While the log is off: the count of changes (`Stat.Dirty`) when its files were last written, or at the start. */
@@ -210,6 +212,7 @@ export class AppendOnly implements StartedLog {
     if (current !== undefined) node.journal.barrier.noteWriter(current);
     if (this.writer === undefined) return;
     this.markers.append(this.writer, bytes, isStream);
+    this.hasWritten = true;
     this.space.hasNewCommands = true;
     this.rewriter.onWritten();
     if (!this.syncTimer.isPlanned) this.syncTimer.plan(this.writer);
@@ -654,7 +657,7 @@ export class AppendOnly implements StartedLog {
     this.markers.write(this.writer, true);
     this.writer?.syncNow();
     this.writer?.trim();
-    if (this.isCurrent) this.directory.noteFilledFiles();
+    if (this.isCurrent) this.directory.noteFilledFiles(this.hasWritten);
     return undefined;
   }
 

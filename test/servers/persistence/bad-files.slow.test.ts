@@ -125,7 +125,7 @@ test.each([
       await finish(client);
     });
     rmSync(join(directory, manifest));
-    await expectRefusal(directory, `atoll check-aof --fix ${manifest}`);
+    await expectRefusal(directory, `atoll check-aof --fix ${directory}/${manifest}`);
     const owner = process.getuid() === 0 ? 12_345 : process.getuid();
     for (const name of filesOf(directory))
       chownSync(join(directory, "appendonlydir", name), owner, -1);
