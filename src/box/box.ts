@@ -248,6 +248,7 @@ export class Box {
     this.backups.stop();
     this.uplink.stop();
     const isStopped = await this.nodes.stop();
+    this.store.repair((text) => this.output.log(text));
     if (this.ending === "restart") {
       this.output.log(`Running ${this.executable.path} again.`);
       return this.executable;
@@ -289,6 +290,10 @@ export class Box {
     return undefined;
   }
 
+  private checkRecord(nowMs: number): void {
+    this.store.repairIfDue(nowMs, (text) => this.output.log(text));
+  }
+
   private closePeers(): void {
     this.peers?.close();
     this.peers = undefined;
@@ -301,6 +306,7 @@ export class Box {
     this.nextRound = Promise.withResolvers<void>();
     this.checkSecrets();
     this.store.retry();
+    this.checkRecord(performance.now());
     this.backups.tidy();
     this.keeper.isUnsaved = this.store.isBehind;
     this.trimLogs(performance.now());
@@ -337,6 +343,7 @@ export class Box {
     const housekeep = (nowMs: number): boolean => {
       collect(nowMs);
       this.trimLogs(nowMs);
+      this.checkRecord(nowMs);
       return this.checkSecrets() || nodes.aside.hasChanged(nowMs);
     };
     const stop = startHeartbeats({ keeper, nodes, peers, housekeep, wake: news.resolve });

@@ -39,8 +39,13 @@ function remedyOf(directory: string, { kind, file }: DamageNote): string[] {
     case "rdb":
       return ["check-rdb", path];
     case "cluster":
-      return ["server", "--port", RESCUE_PORT, "--dir", directory, "--appendonly", "yes"];
+      return rescueWords(directory);
   }
+}
+
+/** Returns the arguments that serve the data in a node's directory without its site. */
+export function rescueWords(directory: string): string[] {
+  return ["server", "--port", RESCUE_PORT, "--dir", directory, "--appendonly", "yes"];
 }
 
 /**

@@ -39,6 +39,9 @@ import { roleChangeAdvice } from "./role-change.ts";
  */
 const FORMAT = 4;
 
+/** How often a running box reads its record, to see whether it is damaged. */
+const CHECK_PERIOD_MS = 10_000;
+
 const fileSchema = z.object({
   format: z.literal([1, 2, 3, FORMAT]),
   record: z.object({
@@ -140,6 +143,7 @@ export function writeBoxFile(directory: string, options: BoxOptions, record: Box
 /** Saves a running box's record to `atoll-box.json`, and retries failed writes. */
 export class RecordStore {
   private unsaved: BoxRecord | undefined;
+  private checkedMs = -Infinity;
 
   constructor(
     private readonly directory: string,
@@ -172,6 +176,27 @@ export class RecordStore {
   /** Tries again to write a record that could not be saved. Must be called in each round. */
   retry(): void {
     if (this.unsaved !== undefined) this.save(this.unsaved);
+  }
+
+  /** Calls `repair` if the last check is long enough ago. */
+  repairIfDue(nowMs: number, log: (text: string) => void): void {
+    if (nowMs - this.checkedMs < CHECK_PERIOD_MS) return;
+    this.checkedMs = nowMs;
+    this.repair(log);
+  }
+
+  /** Writes damaged copies of the record again from memory. A single box has nowhere else to get it from. */
+  repair(log: (text: string) => void): void {
+    const { directory, options } = this;
+    const record = this.unsaved ?? this.saved;
+    const damaged = [BOX_FILE, SPARE_BOX_FILE].filter(
+      (name) => readCopy(directory, name) === damageText(directory),
+    );
+    if (record === undefined || damaged.length === 0) return;
+    const failure = failureOf(() => writeBoxFile(directory, options, record));
+    const outcome =
+      failure === undefined ? "has been written again" : `cannot be written again: ${failure}`;
+    for (const name of damaged) log(`${join(directory, name)} was damaged, and ${outcome}.`);
   }
 }
 

@@ -6,6 +6,8 @@ import { splitArguments } from "../config/quoting.ts";
 import type { FormerBox } from "../keeper/report.ts";
 import { readConfig } from "../supervisor/config-file.ts";
 import { NODES_MAX } from "../supervisor/directory.ts";
+import { commandLine } from "../supervisor/texts.ts";
+import { rescueWords } from "./damage.ts";
 
 export interface NodeTraces extends FormerBox {
   readonly port: number;
@@ -31,5 +33,10 @@ export function readTraces(directory: string): NodeTraces | undefined {
   const port = Math.min(...ports);
   const nodeCount = Math.max(...ports) - port + 1;
   if (siteId === undefined || sites.size > 1 || nodeCount > NODES_MAX) return undefined;
-  return { siteId, port, nodeCount, isWitness: valuesOf("cluster-witness").includes("yes") };
+  const isWitness = valuesOf("cluster-witness").includes("yes");
+  const rescue =
+    "If the site has no other box, stop this one, and serve its data with " +
+    `\`${commandLine(...rescueWords(join(directory, String(port))))}\`. ` +
+    "Then copy the data to a new site with atoll backup and atoll restore";
+  return { siteId, port, nodeCount, isWitness, rescue };
 }

@@ -119,7 +119,7 @@ export function searchSite(own: BoxReport, answers: readonly Answer[]): Search {
 function searchFormerSite(
   own: BoxReport,
   answers: readonly Answer[],
-  { siteId }: FormerBox,
+  { siteId, rescue }: FormerBox,
 ): Search {
   const members = answers.filter(
     (answer) => "report" in answer && answer.report.site?.id === siteId,
@@ -127,7 +127,7 @@ function searchFormerSite(
   if (members.length > 0) return searchSite(own, members);
   return {
     kind: "wait",
-    text: "the atoll-box.json of this box is damaged, and no other box of its site answers",
+    text: `the atoll-box.json of this box is damaged, and no other box of its site answers. ${rescue}`,
   };
 }
 

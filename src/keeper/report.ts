@@ -62,6 +62,8 @@ export interface BoxSettings {
 export interface FormerBox {
   readonly siteId: string;
   readonly nodeCount: number;
+  /** Tells the operator how to reach the data if the site has no other box. */
+  readonly rescue: string;
 }
 
 export type DurableReport = Pick<

@@ -104,9 +104,20 @@ export function planOf(situation: Situation, choices: Choices = {}): Plan {
   if (site === undefined && fleet.nodes.some(({ facts }) => facts?.keeper))
     return instruct(advice.USE_A_BOX);
   if (codes.includes("site-unreached")) return instruct(advice.NO_MEMBER);
+  if (hasOnlyDamagedNodes(situation)) return instruct(advice.forLastCopy(situation));
   const plan =
     health.level === "down" ? planOutage(situation, choices) : planDifference(situation, choices);
   return plan ?? planRemoval(situation, choices) ?? planRemainder(situation);
+}
+
+/** Returns true if all boxes answer, and none of their nodes can load its files. Waiting cannot change that. */
+function hasOnlyDamagedNodes({ site }: Situation): boolean {
+  const absent = absentNodes(site);
+  if (site === undefined || absent.length === 0) return false;
+  const isIdle = site.boxes.every(
+    ({ silence, nodes }) => silence === undefined && nodes.length === 0,
+  );
+  return isIdle && absent.every(({ damage }) => damage !== undefined);
 }
 
 function instruct(instruction: string, later: readonly Step[] = []): Plan {

@@ -3,6 +3,8 @@
 import { isatty } from "node:tty";
 import { messageOf } from "../../base/attempt.ts";
 import { type CommandTable, flag, text } from "../../base/tools/option-rows.ts";
+import { isDamaged } from "../../box/folder.ts";
+import { readTraces } from "../../box/former.ts";
 import { holdsBox } from "../../box/paths.ts";
 import { suggest } from "../../supervisor/texts.ts";
 import { writeText } from "../../terminal/visible.ts";
@@ -84,6 +86,12 @@ function boxTarget(directory: string): Target {
     );
   if (!holdsBox(directory))
     throw new Error(`there is no box in ${directory}; give --dir or HOST:PORT`);
+  const traces = isDamaged(directory) ? readTraces(directory) : undefined;
+  if (traces !== undefined)
+    throw new Error(
+      `the atoll-box.json in ${directory} is damaged. A running box writes it again within seconds, ` +
+        `from its memory or as soon as another box of its site answers. ${traces.rescue}`,
+    );
   return targetIn(directory);
 }
 

@@ -46,8 +46,9 @@ export class LoneFounding {
   }
 
   private signOfSite({ port }: BoxReport): string | undefined {
-    if (this.settings.former !== undefined)
-      return "the nodes of this box hold the data of a site; start the other boxes of that site";
+    const { former } = this.settings;
+    if (former !== undefined)
+      return `the nodes of this box hold the data of a site; start the other boxes of that site. ${former.rescue}`;
     if (this.lastCall !== undefined)
       return (
         `a box of an existing site has called from ${this.lastCall.ip} within the last minute; ` +

@@ -72,6 +72,21 @@ test("on a bad disk, news of other boxes is written later, but a box's own chang
   expect(readBoxFile(directory).record).toEqual(without(1));
 });
 
+test("a running box writes its damaged record again, and checks it only now and then", () => {
+  const record = boxRecord();
+  const directory = member(record);
+  const store = new RecordStore(directory, boxOptions(), record);
+  const lines = [];
+  const log = (line) => lines.push(line);
+  store.repairIfDue(0, log);
+  writeFileSync(join(directory, "atoll-box.json"), "");
+  store.repairIfDue(1000, log);
+  expect(lines).toEqual([]);
+  store.repairIfDue(60_000, log);
+  expect(lines).toEqual([expect.stringContaining("was damaged, and has been written again")]);
+  expect(readBoxFile(directory).record).toEqual(record);
+});
+
 test("the stored command has the same list, also with IPv6 addresses", () => {
   const words = ["--join", "[2001:db8::1],[2001:db8::2]:7100"];
   const { options } = readBoxFile(member(boxRecord(), ...words));

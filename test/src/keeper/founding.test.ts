@@ -115,7 +115,7 @@ test("one box with a site prevents a second founding", () => {
 
 test("a box with a damaged record founds nothing, joins only its site, and keeps its nodes", () => {
   const site = siteOf(usual);
-  const founding = new Founding(5000, { siteId: site.id, nodeCount: 5 });
+  const founding = new Founding(5000, { siteId: site.id, nodeCount: 5, rescue: "Serve it" });
   const round = (b, c) => {
     const sites = { a: undefined, b, c };
     const reports = [..."abc"].map((id) => emptyReport(id, { proposal: "d", site: sites[id] }));
@@ -124,7 +124,7 @@ test("a box with a damaged record founds nothing, joins only its site, and keeps
   };
   const other = siteOf(usual, { id: "e" });
   expect([round(), founding.proposal, round(other)]).toEqual([undefined, undefined, undefined]);
-  expect(founding.text).toContain("no other box of its site answers");
+  expect(founding.text).toContain("no other box of its site answers. Serve it");
   expect(round(other, site)).toMatchObject({ record: { site: { id: site.id }, nodeCount: 5 } });
 });
 
