@@ -4,6 +4,8 @@
  * `redis-server`. It has no top-level await, because bytecode cannot be compiled with one.
  */
 import { existsSync } from "node:fs";
+import { toByteText } from "./base/bytes/bytes.ts";
+import { withoutPasswords } from "./base/tools/hidden-passwords.ts";
 import { isCalledAsTool, toolNames } from "./base/tools/tool-names.ts";
 import { atollVersion, defaultReportedVersion, gitDirty, gitSha } from "./base/version.ts";
 import { testMemory } from "./cli/test-memory.ts";
@@ -190,6 +192,13 @@ function subcommandNamed(word: string): Subcommand | undefined {
   return Object.hasOwn(subcommands, redisName(word)) ? subcommands[redisName(word)] : undefined;
 }
 
+async function hidePasswords(words: readonly string[]): Promise<void> {
+  const hidden = withoutPasswords(words);
+  if (hidden.every((word, at) => word === words[at])) return;
+  const { setProcessTitle } = await import("./io/process/process.ts");
+  setProcessTitle(toByteText([process.argv0, ...hidden].join(" ")));
+}
+
 async function main(): Promise<void> {
   const name = calledAs();
   const words = process.argv.slice(2);
@@ -201,6 +210,9 @@ async function main(): Promise<void> {
   if (linked === undefined && named === undefined && isMistyped(first))
     process.exit(await reportUnknownSubcommand(first));
   const chosen = named ?? subcommands[linked ?? "server"];
+  // Servers and `atoll up` set titles of their own.
+  if (chosen !== runServer && chosen !== runSentinel && chosen !== runUp)
+    await hidePasswords(words);
   const outcome = await chosen?.(named ? words.slice(1) : words, linked ? name : "atoll");
   if (outcome !== undefined) process.exit(outcome);
 }

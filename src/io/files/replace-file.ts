@@ -68,10 +68,10 @@ export function isReadOnly(path: string): boolean {
 }
 
 /**
- * What a file contains. A new file is private unless it is `public`. A file with `data` also stops being open
- * to everyone when it is replaced.
+ * What a file contains. A new file with `data`, which includes settings with passwords, is private. Such a file also
+ * stops being open to everyone when it is replaced.
  */
-type FileKind = "data" | "settings" | "public";
+type FileKind = "data" | "public";
 
 /** Creates and opens the file that will replace `destination`, with the owner and permissions of that one. */
 export function createSuccessor(temporary: string, destination: string, kind: FileKind): number {
@@ -139,7 +139,7 @@ export function* replaceContent(
   path: string,
   content: Uint8Array,
   suffix: string,
-  kind: FileKind = "settings",
+  kind: FileKind = "data",
 ): DiskSteps {
   const destination = destinationOf(path);
   const temporary = destination + suffix;

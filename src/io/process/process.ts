@@ -10,6 +10,7 @@ import { failureOf, replaceFile } from "../files/disk.ts";
 import { withFile } from "../files/disk-steps.ts";
 import { pathBytes } from "../files/path.ts";
 import { luaModule } from "../wasm/lua-module.ts";
+import { rawCommandLine } from "./command-line.ts";
 import { runAgain } from "./daemon.ts";
 import { TrafficGarbage } from "./garbage-collection.ts";
 import { releaseMemory } from "./release-memory.ts";
@@ -106,6 +107,8 @@ function statFields(path: string): string[] {
  */
 export function setProcessTitle(title: string): void {
   try {
+    // The first call keeps the original for later readers.
+    rawCommandLine();
     const fields = statFields("/proc/self/stat");
     const [argStart = 0, argEnd = 0, envStart = 0, envEnd = 0] = fields.slice(48 - 3).map(Number);
     const argLength = argEnd - argStart;

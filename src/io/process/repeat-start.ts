@@ -8,6 +8,7 @@ import { CString, FFIType, ptr } from "bun:ffi";
 import { readFileSync, statSync } from "node:fs";
 import { attempt } from "../../base/attempt.ts";
 import { systemFunctions } from "../system-library.ts";
+import { rawCommandLine } from "./command-line.ts";
 import { descriptorTargets } from "./open-files.ts";
 import { execAgain, ownWords } from "./own-program.ts";
 
@@ -48,7 +49,7 @@ function execThroughLibrary(variables: Readonly<Record<string, string>>): void {
     const path = library.getauxval(AT_EXECFN);
     if (path === null || !isRunningProgram(String(new CString(path)))) return;
     const added = Object.entries(variables).map(([name, value]) => `${name}=${value}\0`);
-    const words = stringArray(readFileSync("/proc/self/cmdline", "latin1"));
+    const words = stringArray(rawCommandLine());
     const environment = stringArray(readFileSync("/proc/self/environ", "latin1") + added.join(""));
     // The runtime has marked all inherited descriptors to be closed by `execve`.
     const inherited = inheritedDescriptors();

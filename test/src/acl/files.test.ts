@@ -145,6 +145,20 @@ test("ACL LOAD changes everything or nothing; ACL SAVE keeps the file private", 
   expect(statSync(path("users.acl")).mode & 0o777).toBe(0o600);
 });
 
+test.each([
+  [0o644, 0o600],
+  [0o640, 0o640],
+])("ACL SAVE and CONFIG REWRITE change the mode %o to %o", async (before, after) => {
+  writeFileSync(path("users.acl"), "");
+  const { client } = await start("aclfile users.acl\n");
+  const [, configFile] = /^config_file:(\S+)/m.exec(await client.must("INFO", "server"));
+  const files = [path("users.acl"), configFile];
+  for (const file of files) chmodSync(file, before);
+  await client.must("ACL", "SAVE");
+  await client.must("CONFIG", "REWRITE");
+  expect(files.map((file) => statSync(file).mode & 0o777)).toEqual([after, after]);
+});
+
 testWithRedis("ACL files cross between Atoll and redis-server", async () => {
   writeFileSync(path("users.acl"), "");
   const ours = (await start("aclfile users.acl\n")).client;
