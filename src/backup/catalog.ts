@@ -41,6 +41,10 @@ export function isFinished({ sizes }: Entry): boolean {
   return sizes.has(MANIFEST);
 }
 
+export function unfinishedText({ folder }: Entry): string {
+  return `${folder} has no manifest, and cannot be restored. Its upload is unfinished, or that file was deleted.`;
+}
+
 export function isMarkedDamaged({ sizes }: Entry): boolean {
   return sizes.has(DAMAGE_MARK);
 }

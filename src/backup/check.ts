@@ -1,5 +1,12 @@
 /** `atoll backup --check`: opens the newest backup as a restore would, and verifies its contents. */
-import { isFinished, isWhole, listEntries, markDamaged, readNewest } from "./catalog.ts";
+import {
+  isFinished,
+  isWhole,
+  listEntries,
+  markDamaged,
+  readNewest,
+  unfinishedText,
+} from "./catalog.ts";
 import { unpackConfiguration } from "./configuration.ts";
 import { Packer } from "./format.ts";
 import { type Place, salvageWarning, timeText } from "./open.ts";
@@ -37,6 +44,8 @@ export async function checkBackup(
   const finished = entries.filter(isFinished);
   result.count = finished.length;
   const newest = finished.at(-1);
+  for (const entry of entries.filter(({ number }) => number > (newest?.number ?? 0)))
+    tool.say("warning", unfinishedText(entry));
   if (newest === undefined) throw new BackupFault(`${store.address} has no backup`);
   if (!isWhole(newest)) throw new BackupFault(`Backup ${newest.number} ${newest.flaw}`);
   const { manifest } = newest;

@@ -178,6 +178,8 @@ export interface NodeFacts {
     readonly hasFailedRewrite?: boolean;
     /** That rewrite was to create the append-only file. */
     readonly lacksFile?: boolean;
+    /** The disk has no room for the next rewrite. */
+    readonly lacksRoom?: boolean;
     readonly isAppendOnly: boolean;
   };
   /** For a cluster node of Atoll that is cut off: the time since its data was last known to be current. */

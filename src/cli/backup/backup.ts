@@ -1,7 +1,7 @@
 /** `atoll backup`: makes, lists, checks and unpacks backups. */
 
 import { Outage } from "../../backup/capture.ts";
-import { isFinished, isWhole, readCatalog } from "../../backup/catalog.ts";
+import { isFinished, isWhole, readCatalog, unfinishedText } from "../../backup/catalog.ts";
 import { checkBackup } from "../../backup/check.ts";
 import type { SavedConfiguration } from "../../backup/configuration.ts";
 import { totalOf } from "../../backup/format.ts";
@@ -96,7 +96,7 @@ async function list(job: BackupJob): Promise<void> {
     "number",
     "with-configuration",
   );
-  const entries = (await readCatalog(job.store(target), job.values.name)).filter(isFinished);
+  const entries = await readCatalog(job.store(target), job.values.name);
   const backups = entries.filter(isWhole);
   const rows = backups.map(({ source, number, manifest }) => [
     source || ".",
@@ -114,6 +114,8 @@ async function list(job: BackupJob): Promise<void> {
   for (const { source, manifest } of backups)
     if (manifest.isSalvaged)
       job.tool.say("warning", `${source || "."}: ${salvageWarning(manifest)}`);
+  for (const entry of entries.filter((each) => !isFinished(each)))
+    job.tool.say("warning", unfinishedText(entry));
   job.result["backups"] = backups.map(({ source, manifest }) => ({
     name: source,
     ...manifest,

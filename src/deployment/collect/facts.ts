@@ -195,6 +195,7 @@ function saveOf(info: string, nowMs: number): NodeFacts["save"] {
     hasFailed:
       hasFailed("rdb_last_bgsave_status") || (isAppendOnly && hasFailed("aof_last_write_status")),
     ...(isAppendOnly && hasFailed("aof_last_bgrewrite_status") && { hasFailedRewrite: true }),
+    ...(number("aof_rewrite_missing_bytes") > 0 && { lacksRoom: true }),
     ...(number("aof_is_missing") === 1 && { lacksFile: true }),
     isAppendOnly,
   };

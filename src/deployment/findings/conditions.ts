@@ -77,7 +77,14 @@ export function damages(fleet: Fleet): Finding[] {
   const failed = fleet.nodes.filter(({ facts }) => facts?.save.hasFailedRewrite);
   const withoutFile = failed.filter(({ facts }) => facts?.save.lacksFile);
   const growing = failed.filter((node) => !withoutFile.includes(node));
+  const cramped = fleet.nodes.filter(
+    (node) => node.facts?.save.lacksRoom && !failed.includes(node),
+  );
   return [
+    ...about(cramped, "warning", "failed-rewrite", ({ names, pick }) => [
+      `${names} ${pick("has", "have")} too little disk space for a rewrite, so writes may soon be refused.`,
+      remedy("make-rewrite-room"),
+    ]),
     ...about(withoutFile, "warning", "failed-rewrite", ({ names, pick }) => [
       `${names} could not create ${pick("its append-only file", "their append-only files")}, so a crash loses data.`,
       remedy("check-folder"),

@@ -110,8 +110,8 @@ export const serverFindings = {
     remedies: ["check-folder", "save-snapshot"],
   },
   "failed-rewrite": {
-    summary: "the last rewrite of the append-only file has failed",
-    remedies: ["check-folder", "rewrite-file"],
+    summary: "a rewrite of the append-only file has failed, or would not fit",
+    remedies: ["check-folder", "rewrite-file", "make-rewrite-room"],
   },
   unsaved: {
     summary: "changes have not been saved for more than an hour",

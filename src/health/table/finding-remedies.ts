@@ -36,6 +36,7 @@ Otherwise add the setting to the command that starts the server, or the next res
     "If the data is only a cache, \
 `CONFIG SET maxmemory-policy allkeys-lru` lets the server delete the least recently used keys.",
   "check-folder": "The log says why. Check the free space and the permissions of the folder.",
+  "make-rewrite-room": "Free disk space there. The disk should have room for twice the data.",
   "save-snapshot": "Then run `BGSAVE` there.",
   "rewrite-file": "Then run `BGREWRITEAOF` there.",
   "enable-append-only": "If the data matters, run `CONFIG SET appendonly yes` there.",

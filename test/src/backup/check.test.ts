@@ -1,7 +1,8 @@
 /** Damage in a stored backup is found by `--check`, and by the runs of a timer. */
 import { expect, test } from "bun:test";
-import { mkdirSync, readFileSync, rmdirSync, writeFileSync } from "node:fs";
+import { mkdirSync, readFileSync, rmdirSync, rmSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
+import { MANIFEST } from "../../../src/backup/format.ts";
 import { BackupRig, noise, testWithMinio } from "../../support/tools/backups.ts";
 
 const HOUR = 3_600_000;
@@ -25,6 +26,17 @@ test("--check finds one flipped bit, and --quick says that it has not looked", a
   expect(await rig.must("backup --check target --quick")).toContain("were not verified");
   for (const options of ["--check target", "--check target --quick"])
     expect(await rig.run(`backup ${options}`)).toMatch(/^1 .*Backup 1 is damaged/s);
+});
+
+test("--check and --list name a backup that has lost its manifest", async () => {
+  await using rig = new BackupRig();
+  const { address, client } = await rig.server();
+  await rig.must(`backup ${address} target`);
+  await client.must("SET", "key", "1");
+  await rig.must(`backup ${address} target`);
+  rmSync(join(dirname(pieceOf(rig, 2)), MANIFEST));
+  for (const option of ["--check", "--list"])
+    expect(await rig.run(`backup ${option} target`)).toMatch(/00000002-\S+ has no manifest/);
 });
 
 test("a timer replaces a damaged backup of unchanged data, and reads 16 MiB a day for that", async () => {

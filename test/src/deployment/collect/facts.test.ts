@@ -35,6 +35,7 @@ test.each([
   ],
   ["sentinel_tilt:1", { isTilted: true }],
   ["rdb_last_bgsave_status:err", { save: { hasFailed: true } }],
+  ["aof_rewrite_missing_bytes:4096", { save: { lacksRoom: true } }],
   ["aof_is_missing:1", { save: { lacksFile: true } }],
   ["aof_enabled:1 aof_last_write_status:err", { save: { hasFailed: true, isAppendOnly: true } }],
   ["role:slave master_link_status:down", { link: { state: "down" } }],

@@ -220,6 +220,7 @@ const cases: Record<string, [Fleet, string, string?]> = {
     "warning: CLIENT PAUSE holds back all writes on 7001 for up to 5 s.",
   ],
   "a failed rewrite": [changed(six, { 3: save({ hasFailedRewrite: true }) }), "failed-rewrite"],
+  "a full disk": [changed(single, { 0: save({ lacksRoom: true }) }), "failed-rewrite"],
   "a failed first rewrite": [
     changed(single, { 0: save({ hasFailedRewrite: true, lacksFile: true }) }),
     "failed-rewrite",
