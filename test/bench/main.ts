@@ -28,7 +28,6 @@ import { measureMigration } from "./migration.ts";
 import { type Programs, progress, SIDES, type Side, say, startPair, stopPair } from "./pair.ts";
 import { measureChangingLoad } from "./peers/changing-load.ts";
 import { measureCost } from "./peers/cost.ts";
-import { measureEveryCommand } from "./peers/every-command.ts";
 import { measureFiles } from "./peers/files.ts";
 import { measureItems } from "./peers/items.ts";
 import { measureLight } from "./peers/light.ts";
@@ -54,6 +53,8 @@ import { measureOutage } from "./site/outage.ts";
 import { measureSite } from "./site/site.ts";
 import { measureWear } from "./site/wear.ts";
 import { measureStops } from "./stops.ts";
+import { INTERFACE_NAMES, type InterfaceName } from "./sweep/interfaces.ts";
+import { measureSweep } from "./sweep/sweep.ts";
 import { measureTurns } from "./turns.ts";
 import { measureUplink } from "./uplink/uplink.ts";
 
@@ -63,16 +64,16 @@ const HELP = `usage: npm run bench -- [options]
   --rounds N         rounds of each measurement, of which the median counts (default 5)
   --mode MODE        standalone, cluster or both, for memory, values and start (default cluster)
   --tests LIST       (default light,cost,files,items,start)
-                     beside Redis 8.8 and Valkey 9.1: light, cost, commands (each one), files, items;
+                     beside Redis 8.8 and Valkey 9.1: light, cost, sweep (every command, and Lua's functions), files, items;
                      beside Redis 8.8: start, memory, values, sync, rdb, turns, saving, arguments, failover, stops, json, series,
                      migration, sentinel, rest (with webdis), forwarding (with nutcracker), durable (with etcd), wear (needs root);
                      alone: replies, growth, rest-memory, closed-bus, dashboard (needs chromium), site, capacity, backup, uplink;
                      beside a steady load: changing-load (takes half an hour);
                      beside etcd: outage (needs root);
                      beside --release: site-memory (takes two hours)
-  --profile FOLDER   for light and cost: leaves a profile of Atoll's processes for each row there (needs perf)
+  --profile FOLDER   for light, cost and sweep: leaves a profile of Atoll's processes for each row there (needs perf)
   --logs FOLDER      for outage: leaves the logs of the boxes and nodes of each round there
-  --only PATTERN     for light, cost, items, commands, replies, growth, capacity and wear: the rows whose names match this regular expression;
+  --only PATTERN     for light, cost, items, sweep, replies, growth, capacity and wear: the rows whose names match this regular expression;
                      for dashboard such names as "open: overview", "nodes: slots", "keys: node" and "sites";
                      for site: "founding", "founding, kill", "fourth", "return", "restarts", "consumers", "checks" and "idle";
                      for outage such names as "crash, one shard", "crash, 1.5 million keys" and "power cut, durable";
@@ -80,6 +81,8 @@ const HELP = `usage: npm run bench -- [options]
                      for durable: "writes", "reads", "lease", "sets", "quiet", "ratios" and "pauses";
                      for wear also "latency";
                      for site-memory: "idle" sends no requests
+  --interfaces LIST  for sweep: node (its own port), replica (the plain port of one shard, through a replica),
+                     shards (the plain port of three shards), rest, or all (default node)
   --keys N           keys for memory, items, saving and migration; members of the set for turns (default 5000000);
                      keys for dashboard (default 10000000)
   --nodes N          nodes for dashboard (default 100)
@@ -98,6 +101,7 @@ interface Plan {
   readonly modes: readonly Mode[];
   readonly rounds: number;
   readonly only: RegExp;
+  readonly interfaces: readonly InterfaceName[];
   readonly named: readonly Benchmark[];
   readonly nodeTimeoutsMs: readonly number[];
   readonly profile: string | undefined;
@@ -133,7 +137,7 @@ const NAMED: ReadonlyMap<string, Benchmark> = new Map<string, Benchmark>([
   ["sync", measureSync],
   ["rdb", measureRdbFiles],
   ["items", measureItems],
-  ["commands", measureEveryCommand],
+  ["sweep", measureSweep],
   ["rest", measureRest],
   ["rest-memory", measureRestMemory],
   ["turns", measureTurns],
@@ -320,6 +324,7 @@ function parsePlan(argv: readonly string[]): Plan | undefined {
       profile: { type: "string" },
       logs: { type: "string" },
       only: { type: "string", default: "" },
+      interfaces: { type: "string", default: "node" },
       keys: { type: "string" },
       nodes: { type: "string" },
       "node-timeouts": { type: "string", default: "1000,5000" },
@@ -342,6 +347,7 @@ function parsePlan(argv: readonly string[]): Plan | undefined {
     modes,
     rounds: count("--rounds", values.rounds ?? (values.quick ? "3" : "5")),
     only: new RegExp(values.only, "i"),
+    interfaces: interfacesIn(values.interfaces),
     named: tests.flatMap((name) => NAMED.get(name) ?? []),
     nodeTimeoutsMs: values["node-timeouts"]
       .split(",")
@@ -364,6 +370,15 @@ function parsePlan(argv: readonly string[]): Plan | undefined {
     },
     scale: values.quick ? 0.3 : 1,
   };
+}
+
+function interfacesIn(list: string): readonly InterfaceName[] {
+  if (list === "all") return INTERFACE_NAMES;
+  return list.split(",").map((text) => {
+    const name = INTERFACE_NAMES.find((each) => each === text);
+    if (name === undefined) throw new Error(`--interfaces knows no "${text}"`);
+    return name;
+  });
 }
 
 function count(name: string, text: string): number {

@@ -1,11 +1,12 @@
 /**
- * A call of every command, for `every-command.ts`. Each is measured with values of a size and of ten times that.
+ * A call of every command, for the sweep. Each is measured with values of a size and of ten times that.
  *
  *   $k      a key that holds the group's value        $e  one of its elements; another in each pass
  *   $other  a key with a value that overlaps by half  $i  the number of that element
  *   $new    a key or an element that does not exist   $v  a text of as many bytes as the size
  *   $n      the size                                  $many, $pairs  a tenth of the elements; each twice
- *   $result a key for what the call stores
+ *   $result a key for what the call stores            $keys  a tenth as many keys as the size
+ *   $dump   the value as DUMP returns it              $large a text of 80 times as many bytes as the size
  *
  * A call that begins with `-` changes the value, which is created anew for each round. With `!` it can run only once
  * for each key. Calls that are joined by `;` are measured together.
@@ -14,6 +15,10 @@
 export interface SampleGroup {
   /** Returns the commands that create the value of `size` elements from number `first` on. */
   readonly create?: (key: string, size: number, first: number) => string[][];
+  /** Returns the commands that create what is no key, such as users. */
+  readonly arrange?: (size: number) => string[][];
+  /** Returns the commands that remove it again. */
+  readonly tidy?: (size: number) => string[][];
   readonly isString?: boolean;
   readonly calls: string;
 }
@@ -34,6 +39,8 @@ const text = (bytes: number): SampleGroup["create"] => {
     ["SET", key, `${first}abcdefghi`.repeat(size * bytes).slice(0, size * bytes)],
   ];
 };
+const userNames = (size: number) => numbers(size / 20, 0).map((number) => `user:${number}`);
+const userRules = (name: string) => `on >secret ~${name}:* &news +@read +@write -del`.split(" ");
 const later = "4000000000";
 const script = "return redis.call('ping')";
 const sha1 = new Bun.CryptoHasher("sha1").update(script).digest("hex");
@@ -49,7 +56,8 @@ export const preparation: readonly string[][] = [
 ];
 
 /** Calls that suit every type. */
-const ofAnyType = `-COPY $k $new | !DEL $k | !UNLINK $k | DUMP $k | -RESTORE $new 0 $dump | MEMORY USAGE $k`;
+const ofAnyType = `-COPY $k $new | !DEL $k | !UNLINK $k | DUMP $k | -RESTORE $new 0 $dump | MEMORY USAGE $k
+  MEMORY USAGE $k SAMPLES 0`;
 
 export const SAMPLES: Readonly<Record<string, SampleGroup>> = {
   string: {
@@ -59,6 +67,17 @@ export const SAMPLES: Readonly<Record<string, SampleGroup>> = {
       -GETSET $k $v | LCS $k $other LEN | MGET $keys | -MSET $k $v $other $v | -MSETNX $new $v | -MSETEX 2 $k $v $other $v EX 1000
       -PSETEX $k 900000 $v | -SET $k $v | -SET $k $v EX 1000 | -SET $k $v IFEQ $v | -SETEX $k 1000 $v | -SETNX $new $v
       -SETRANGE $k 10 $v | STRLEN $k | DIGEST $k | -DELEX $k IFEQ $v | -DELIFEQ $k $v | ECHO $v | ${ofAnyType}`,
+  },
+  "large string": {
+    create: text(80),
+    calls: "GET $k | -SET $k $large | GETRANGE $k 10 -10 | MGET $k $other",
+  },
+  // Unlike the other texts, this one needs escapes in JSON, and is not ASCII.
+  document: {
+    create: (key, size) => [
+      ["SET", key, '{"name":"Zoë","tags":["a","b"],"n":12},'.repeat(size * 2)],
+    ],
+    calls: "GET $k",
   },
   counter: {
     isString: true,
@@ -172,7 +191,7 @@ export const SAMPLES: Readonly<Record<string, SampleGroup>> = {
       CLIENT TRACKING on OPTIN ; CLIENT CACHING yes ; CLIENT TRACKING off | CLIENT GETREDIR | CLIENT TRACKINGINFO
       COMMAND | COMMAND COUNT | COMMAND DOCS set | COMMAND INFO set | COMMAND LIST | COMMAND GETKEYS set k v
       COMMAND GETKEYSANDFLAGS set k v | CONFIG GET maxmemory | CONFIG GET * | CONFIG SET maxmemory 0 | CONFIG RESETSTAT
-      ACL CAT | ACL WHOAMI | ACL USERS | ACL LIST | ACL GETUSER bench | ACL LOG | ACL GENPASS | ACL DRYRUN bench get k
+      ACL CAT | ACL WHOAMI | ACL LOG | ACL GENPASS | ACL DRYRUN bench get k
       ACL SETUSER other on ~k* +get ; ACL DELUSER other | SLOWLOG GET | SLOWLOG LEN | SLOWLOG RESET | COMMANDLOG GET 10 slow
       COMMANDLOG LEN slow | COMMANDLOG RESET slow | LATENCY LATEST | LATENCY HISTORY command | LATENCY HISTOGRAM ping
       LATENCY RESET | MEMORY STATS | MODULE LIST | PUBLISH channel $v | SPUBLISH channel $v | SUBSCRIBE $many ; UNSUBSCRIBE
@@ -180,6 +199,11 @@ export const SAMPLES: Readonly<Record<string, SampleGroup>> = {
       PUBSUB SHARDCHANNELS | PUBSUB SHARDNUMSUB channel | EVAL return(1) 0 $many | EVAL_RO return(ARGV) 0 $many | EVALSHA ${sha1} 0
       EVALSHA_RO ${sha1} 0 | FCALL f 0 | FCALL_RO f 0 | SCRIPT EXISTS ${sha1} | SCRIPT LOAD return(1) | SCRIPT SHOW ${sha1}
       FUNCTION LIST | FUNCTION STATS | FUNCTION DUMP`,
+  },
+  users: {
+    arrange: (size) => userNames(size).map((name) => ["ACL", "SETUSER", name, ...userRules(name)]),
+    tidy: (size) => [["ACL", "DELUSER", ...userNames(size)]],
+    calls: "ACL USERS | ACL LIST | ACL GETUSER user:0",
   },
   cluster: {
     isString: true,
