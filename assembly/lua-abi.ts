@@ -43,6 +43,8 @@ export enum LuaWord {
   NextMatch = 8,
   /** 1: double-format shortest. */
   ShortestDoubles = 9,
+  /** The entry of the function table for the hook that counts instructions. */
+  Hook = 10,
 }
 
 /** Places of constants in the registry. The host puts them there. */
@@ -66,9 +68,18 @@ export enum LuaName {
   JsonArray = 13,
   /** The error for a write to a read-only table. */
   ReadOnly = 14,
-  /** The function `next`. All others are strings. */
-  Next = 15,
+  /** The field of a metatable that hides it from scripts. */
+  MetatableField = 15,
+  // All those above are strings.
+  /** The function `next`. */
+  Next = 16,
+  /** What `getmetatable` returns for strings and for `_G`. */
+  StringMetatable = 17,
+  GlobalsMetatable = 18,
 }
+
+/** Marks a read-only table. Lua does not use this bit of the garbage collector's marks, and keeps it. */
+export const readOnlyMark = 0x80;
 
 /** What the watchdog counts for looking at one value of Lua. A step is about the work for one byte. */
 export const valueSteps = 20;

@@ -3,6 +3,7 @@
  * bits with a different C library. Each patch replaces a few instructions of one function; `wasm-dis` lists the
  * functions under the numbers used here. The encoding follows "Binary Format" in the WebAssembly specification.
  */
+import { readOnlyMark } from "../assembly/lua-abi.ts";
 import { headerBytes, signed, sizedAt, unsigned, unsignedAt, withSize } from "./wasm-bytes.ts";
 
 type Code = readonly number[];
@@ -21,6 +22,7 @@ const importCount = 26;
 
 const call = (number: number): Code => [0x10, ...unsigned(importCount + number)];
 const localGet = (index: number): Code => [0x20, index];
+const localSet = (index: number): Code => [0x21, index];
 const localTee = (index: number): Code => [0x22, index];
 const i32Const = (value: number): Code => [0x41, ...signed(BigInt(value))];
 const i64Const = (value: bigint): Code => [0x42, ...signed(value)];
@@ -30,6 +32,7 @@ const i64Store: Code = [0x37, 0, 0];
 const ifThen = (...body: Code): Code => [0x04, 0x40, ...body, 0x0b];
 const i32IsZero = 0x45;
 const i32Add = 0x6a;
+const i32And = 0x71;
 const i32ShiftRight = 0x76;
 const i64Add = 0x7c;
 const f64FromI32 = 0xb7;
@@ -49,6 +52,10 @@ const sprintf = 466;
 /** Offsets in `Proto`. */
 const numParams = 73;
 const maxStackSize = 75;
+/** Offsets in `Table`. */
+const marks = 5;
+const metatable = 8;
+const arrayPart = 12;
 
 /**
  * Turns a number into a position in a string. What does not fit into 32 bits is beyond any string, so the nearest
@@ -113,6 +120,28 @@ const patches: readonly Patch[] = [
   },
   { target: ["str_sub", 382], old: call(optionalInteger), new: optionalPosition },
   { target: ["str_byte", 364], old: call(optionalInteger), new: optionalPosition, count: 2 },
+  // All global variables and libraries are read-only tables. A read goes straight to the real table, which saves two of
+  // three lookups: see `assembly/lua/read-only.ts`. Local 1 points to the value that is indexed, and local 4 is its table.
+  {
+    target: ["luaV_gettable", 415],
+    old: [...localGet(1), ...i32Load(0), ...localTee(4)],
+    new: [
+      ...localGet(1),
+      ...i32Load(0),
+      ...localTee(4),
+      ...i32Load8(marks),
+      ...i32Const(readOnlyMark),
+      i32And,
+      ...ifThen(
+        ...localGet(4),
+        ...i32Load(metatable),
+        ...i32Load(arrayPart),
+        ...i32Load(0),
+        ...localSet(4),
+      ),
+      ...localGet(4),
+    ],
+  },
 ];
 
 /** The patches, and the bridge's knowledge of Lua's structures, hold for this build only. */

@@ -29,6 +29,7 @@ export declare function lua_pcall(state: LuaState, count: i32, results: i32, han
 export declare function lua_error(state: LuaState): i32;
 export declare function lua_gethook(state: LuaState): usize;
 export declare function lua_gethookmask(state: LuaState): i32;
+export declare function lua_gethookcount(state: LuaState): i32;
 export declare function lua_sethook(state: LuaState, hook: usize, mask: i32, count: i32): i32;
 export declare function lua_settop(state: LuaState, index: i32): void;
 export declare function lua_insert(state: LuaState, index: i32): void;
@@ -40,6 +41,10 @@ export declare function lua_objlen(state: LuaState, index: i32): i32;
 export declare function lua_pushstring(state: LuaState, pointer: usize): void;
 export declare function lua_pushlightuserdata(state: LuaState, pointer: usize): void;
 export declare function lua_setmetatable(state: LuaState, index: i32): i32;
+export declare function lua_getmetatable(state: LuaState, index: i32): bool;
+export declare function lua_rawequal(state: LuaState, one: i32, other: i32): bool;
+export declare function lua_lessthan(state: LuaState, one: i32, other: i32): bool;
+export declare function lua_iscfunction(state: LuaState, index: i32): bool;
 export declare function lua_pushcclosure(state: LuaState, fn: usize, upvalues: i32): void;
 export declare function lua_gettable(state: LuaState, index: i32): void;
 export declare function lua_call(state: LuaState, count: i32, results: i32): void;

@@ -1,26 +1,19 @@
 /**
- * Replacements for frequently called Lua built-ins, such as `pcall`, `pairs` and `unpack`. `src/lua/globals.ts`
+ * Replacements for frequently called Lua built-ins, such as `pcall`, `error` and `unpack`. `src/lua/globals.ts`
  * explains why built-ins are replaced.
  */
-import { LuaName, LuaType, registryIndex, valueSteps } from "../lua-abi";
+import { LuaName, LuaType, valueSteps } from "../lua-abi";
 import {
   LuaState,
   lua_checkstack,
   lua_concat,
-  lua_createtable,
-  lua_error,
   lua_insert,
   lua_isstring,
-  lua_next,
   lua_objlen,
   lua_pcall,
   lua_pushboolean,
-  lua_pushnil,
   lua_pushstring,
-  lua_pushvalue,
-  lua_rawget,
   lua_rawgeti,
-  lua_rawset,
   lua_rawseti,
   lua_remove,
   lua_replace,
@@ -35,7 +28,8 @@ import {
 import { stringAt, typeAt } from "./arguments";
 import { fail, failArgument, pushMessage } from "./errors";
 import { raise } from "./jumps";
-import { pop, pushField, pushName, stackSize, Value } from "./values";
+import { checkWritable } from "./read-only";
+import { pushField, stackSize, Value } from "./values";
 import { spend } from "./watchdog";
 
 const ALL_RESULTS: i32 = -1;
@@ -82,60 +76,6 @@ export function assertTrue(state: LuaState): i32 {
     lua_concat(state, 2);
   } else pushMessage(state, "assertion failed!");
   return raise(state);
-}
-
-/** If the argument is a read-only table, pushes the real one behind it. The registry leads from one to the other. */
-function pushReal(state: LuaState, index: i32): bool {
-  if (typeAt(state, index) != LuaType.Table) return false;
-  if (Value.at(state, index).table.metatable == 0) return false;
-  lua_pushvalue(state, index);
-  lua_rawget(state, registryIndex);
-  if (Value.top(state).type != LuaType.Nil) return true;
-  pop(state);
-  return false;
-}
-
-export function isProtected(state: LuaState, index: i32): bool {
-  if (!pushReal(state, index)) return false;
-  pop(state);
-  return true;
-}
-
-/** Raises an error if argument 1 is a read-only table. */
-export function checkWritable(state: LuaState): void {
-  if (!isProtected(state, 1)) return;
-  pushName(state, LuaName.ReadOnly);
-  lua_error(state);
-}
-
-/** `rawget` */
-export function rawGet(state: LuaState): i32 {
-  luaL_checktype(state, 1, LuaType.Table);
-  luaL_checkany(state, 2);
-  lua_settop(state, 2);
-  if (pushReal(state, 1)) lua_replace(state, 1);
-  lua_rawget(state, 1);
-  return 1;
-}
-
-/** `pairs`. That of a read-only table goes through a copy, so that scripts never get the real one. */
-export function pairs(state: LuaState): i32 {
-  luaL_checktype(state, 1, LuaType.Table);
-  lua_settop(state, 1);
-  if (pushReal(state, 1)) {
-    lua_createtable(state, 0, 0);
-    lua_replace(state, 1);
-    lua_pushnil(state);
-    while (lua_next(state, 2) != 0) {
-      lua_pushvalue(state, -2);
-      lua_insert(state, -2);
-      lua_rawset(state, 1);
-    }
-  }
-  pushName(state, LuaName.Next);
-  lua_pushvalue(state, 1);
-  lua_pushnil(state);
-  return 3;
 }
 
 /** `unpack`. Lua's own check of the range overflows (CVE-2025-46817). */

@@ -5,17 +5,7 @@
  * implements the library functions that scripts call most.
  */
 export { allocate } from "./allocator";
-export {
-  assertTrue,
-  checkWritable,
-  insert,
-  isProtected,
-  pairs,
-  protectedCall,
-  raiseError,
-  rawGet,
-  unpack,
-} from "./base-library";
+export { assertTrue, insert, protectedCall, raiseError, unpack } from "./base-library";
 export {
   arshift,
   band,
@@ -40,6 +30,18 @@ export { messageUnpack, messageUnpackLimit, messageUnpackOne } from "./message-u
 export { readNumber, toNumber } from "./numbers";
 export { growOutput } from "./output";
 export { find, firstMatch, gmatch, gsub, nextMatch } from "./pattern-functions";
+export { random, randomSeed } from "./random";
+export {
+  getMetatable,
+  isReadOnly,
+  markReadOnly,
+  pairs,
+  rawGet,
+  rawSet,
+  setMetatable,
+} from "./read-only";
+export { repeat } from "./repeat";
 export { callScript, initBridge } from "./script";
+export { sort } from "./sort";
 export { structPack, structSize, structUnpack } from "./struct";
-export { spend } from "./watchdog";
+export { onInstructions, watch } from "./watchdog";

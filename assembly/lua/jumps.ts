@@ -2,23 +2,27 @@
  * Runs Lua's protected calls and unwinds them on errors. Lua raises errors with `longjmp`, which is implemented as an
  * exception in WebAssembly. The field offsets are those of `lua_State` and `lua_longjmp` in Lua 5.1.
  */
-import { LuaWord } from "../lua-abi";
+import { LuaType, LuaWord } from "../lua-abi";
 import {
   _emscripten_stack_restore,
   emscripten_stack_get_current,
   LuaState,
+  lua_call,
   lua_error,
   lua_gethook,
   lua_gethookmask,
+  lua_insert,
   lua_sethook,
 } from "./api";
 import { tryCall } from "./env";
-import { Shared } from "./values";
+import { pushCopy, Shared, Value } from "./values";
 
 const ENTRIES_PER_CHECK: u32 = 64;
+const STACK_OFFSET: usize = 32;
 /** The number of nested calls from C to Lua. */
 const DEPTH_OFFSET: usize = 52;
 const JUMP_OFFSET: usize = 112;
+/** The place of the error handler, in bytes from the start of the stack; 0 if there is none. */
 const HANDLER_OFFSET: usize = 116;
 const STATUS_OFFSET: usize = 160;
 const RUNTIME_ERROR: i32 = 2;
@@ -64,12 +68,20 @@ export function runProtected(state: LuaState, fn: usize, data: usize): i32 {
 /**
  * Raises the value on top of the stack. The function that Lua has called must return the result at once.
  *
- * An exception takes as long as ten commands. It is not needed if only functions in Lua lie between here and `pcall`,
- * and there is no error handler: the interpreter then returns as for a yield, and `lua_pcall` finds the status.
+ * An exception takes as long as ten commands. It is not needed if only functions in Lua lie between here and `pcall`
+ * or `xpcall`: the interpreter then returns as for a yield, and `lua_pcall` finds the status.
  */
 export function raise(state: LuaState): i32 {
-  const isDirect = <i32>load<u16>(state, DEPTH_OFFSET) == protectedDepth;
-  if (!isDirect || load<usize>(state, HANDLER_OFFSET) != 0) return lua_error(state);
+  if (<i32>load<u16>(state, DEPTH_OFFSET) != protectedDepth) return lua_error(state);
+  const handlerPlace = load<usize>(state, HANDLER_OFFSET);
+  if (handlerPlace != 0) {
+    const handler = changetype<Value>(load<usize>(state, STACK_OFFSET) + handlerPlace);
+    if (handler.type != LuaType.Function) return lua_error(state);
+    // As in `lua_error`, the handler runs before the calls are left, and its result takes the place of the error.
+    pushCopy(state, handler);
+    lua_insert(state, -2);
+    lua_call(state, 1, 1);
+  }
   store<i32>(jump, RUNTIME_ERROR, STATUS_OFFSET);
   return LEAVE;
 }

@@ -63,6 +63,10 @@ export class Value {
   @inline get table(): Table {
     return changetype<Table>(this.object);
   }
+  @inline copy(source: Value): void {
+    store<u64>(changetype<usize>(this), load<u64>(changetype<usize>(source)));
+    this.type = source.type;
+  }
 }
 
 @unmanaged
@@ -144,6 +148,12 @@ export function pushTable(state: LuaState, table: Table): void {
   pop(state, -1);
   store<Table>(changetype<usize>(Value.top(state)), table);
   Value.top(state).type = LuaType.Table;
+}
+
+/** The stack must have room for the value. */
+export function pushCopy(state: LuaState, value: Value): void {
+  pop(state, -1);
+  Value.top(state).copy(value);
 }
 
 export function stackSize(state: LuaState): i32 {

@@ -20,6 +20,7 @@ export enum LuaStatus {
 type LibraryFunctions = Readonly<
   Record<
     | ("assertTrue" | "pairs" | "protectedCall" | "raiseError" | "rawGet" | "toNumber" | "unpack")
+    | ("getMetatable" | "setMetatable" | "rawSet" | "random" | "randomSeed" | "repeat" | "sort")
     | ("insert" | "format" | "jsonDecode" | "jsonEncode")
     | ("find" | "firstMatch" | "gmatch" | "nextMatch" | "gsub")
     | ("tobit" | "tohex" | "bnot" | "band" | "bor" | "bxor" | "byteSwap")
@@ -37,9 +38,11 @@ export interface LuaApi extends LibraryFunctions {
   readonly allocate: CallableFunction;
   checkSoon(): void;
   growOutput(bytes: number): void;
-  spend(state: LuaState, steps: number): void;
-  isProtected(state: LuaState, index: number): number;
-  checkWritable(state: LuaState): void;
+  readonly onInstructions: CallableFunction;
+  watch(state: LuaState): void;
+  /** Returns 1 if argument 1 is a read-only table. */
+  isReadOnly(state: LuaState): number;
+  markReadOnly(state: LuaState): void;
   // From Lua.
   __wasm_call_ctors(): void;
   malloc(size: number): number;
@@ -59,7 +62,6 @@ export interface LuaApi extends LibraryFunctions {
   lua_topointer(state: LuaState, index: number): number;
   lua_tocfunction(state: LuaState, index: number): number;
   lua_objlen(state: LuaState, index: number): number;
-  lua_lessthan(state: LuaState, left: number, right: number): number;
   lua_newuserdata(state: LuaState, size: number): number;
   lua_pushnil(state: LuaState): void;
   lua_pushnumber(state: LuaState, value: number): void;
@@ -79,7 +81,6 @@ export interface LuaApi extends LibraryFunctions {
   lua_pcall(state: LuaState, count: number, results: number, handler: number): LuaStatus;
   lua_error(state: LuaState): never;
   lua_gc(state: LuaState, what: number, data: number): number;
-  lua_sethook(state: LuaState, hook: number, mask: number, count: number): number;
   lua_getstack(state: LuaState, level: number, record: number): number;
   lua_getupvalue(state: LuaState, index: number, number: number): number;
   lua_getinfo(state: LuaState, what: number, record: number): number;
@@ -88,10 +89,8 @@ export interface LuaApi extends LibraryFunctions {
   luaL_loadbuffer(state: LuaState, pointer: number, length: number, name: number): LuaStatus;
   luaL_where(state: LuaState, level: number): void;
   luaL_checktype(state: LuaState, index: number, type: LuaType): void;
-  luaL_checkany(state: LuaState, index: number): void;
   luaL_checknumber(state: LuaState, index: number): number;
   luaL_argerror(state: LuaState, index: number, text: number): never;
-  luaL_getmetafield(state: LuaState, index: number, field: number): number;
   luaopen_base(state: LuaState): number;
   luaopen_table(state: LuaState): number;
   luaopen_string(state: LuaState): number;

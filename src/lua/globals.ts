@@ -6,13 +6,12 @@
  */
 
 import { LuaName, LuaWord } from "../../assembly/lua-abi.ts";
-import { globalsIndex, type LuaFunction, type LuaState, LuaType, registryIndex } from "./api.ts";
+import { globalsIndex, type LuaFunction, type LuaState, registryIndex } from "./api.ts";
 import { bridgeLibraries } from "./bridge-libraries.ts";
-import { guardedLoop, guardedSort, repeatString } from "./guards.ts";
+import { guardedLoop } from "./guards.ts";
 import { pushJson } from "./json.ts";
 import { type LuaLibrary, pushLibrary, setConstants } from "./library.ts";
 import { loadFunctions } from "./load.ts";
-import { randomFunctions } from "./random.ts";
 import { type LuaVm, luaNames } from "./vm.ts";
 
 /**
@@ -20,12 +19,12 @@ import { type LuaVm, luaNames } from "./vm.ts";
  */
 const removed = ["dofile", "loadfile", "print", "newproxy", "getfenv", "setfenv"];
 
+/** The element of a read-only table's metatable that holds the real table: see `assembly/lua/read-only.ts`. */
+const realTableElement = 1;
+
 export class LuaGlobals {
   private readonly onWrite: number;
   private readonly onMissing: number;
-  /** References to what `getmetatable` returns for strings and for `_G`. */
-  private readonly metatables = { string: 0, globals: 0 };
-  private readonly globalsAddress: number;
 
   /** Prepares the main state, and leaves the table of the real global variables on its stack. */
   constructor(
@@ -72,11 +71,10 @@ export class LuaGlobals {
     vm.setField(main, "__index");
     api.lua_pushvalue(main, -1);
     this.protect(main);
-    this.metatables.globals = api.luaL_ref(main, registryIndex);
+    api.lua_rawseti(main, registryIndex, LuaName.GlobalsMetatable);
     api.lua_setmetatable(main, -2);
     api.lua_pushvalue(main, -1);
     this.protect(main);
-    this.globalsAddress = api.lua_topointer(main, -1);
     api.lua_pushvalue(main, -1);
     vm.setFieldOf(main, -3, "_G");
     api.lua_replace(main, globalsIndex);
@@ -94,20 +92,22 @@ export class LuaGlobals {
       return vm.functionAt(pointer);
     };
     this.addFunctions({
-      ...this.replacements(),
       ...loadFunctions(vm),
       assert: api.assertTrue,
       error: api.raiseError,
+      getmetatable: api.getMetatable,
       pairs: api.pairs,
       pcall: api.protectedCall,
       rawget: api.rawGet,
+      rawset: api.rawSet,
+      setmetatable: api.setMetatable,
       tonumber: api.toNumber,
       unpack: api.unpack,
     });
     vm.getField(main, 1, "next");
     api.lua_rawseti(main, registryIndex, LuaName.Next);
     vm.getField(main, 1, "math");
-    this.addFunctions(randomFunctions(vm));
+    this.addFunctions({ random: api.random, randomseed: api.randomSeed });
     vm.getField(main, 1, "string");
     const [nextMatch = 0] = vm.addFunctions([api.nextMatch]);
     vm.words[LuaWord.NextMatch] = nextMatch;
@@ -118,13 +118,13 @@ export class LuaGlobals {
       gfind: api.gmatch,
       gsub: api.gsub,
       format: api.format,
-      rep: repeatString(vm),
+      rep: api.repeat,
     });
     vm.getField(main, 1, "table");
     this.addFunctions({
       foreach: guardedLoop(vm, original("foreach")),
       foreachi: guardedLoop(vm, original("foreachi")),
-      sort: guardedSort(vm, original("sort")),
+      sort: api.sort,
       insert: api.insert,
     });
     api.lua_settop(main, 1);
@@ -144,17 +144,22 @@ export class LuaGlobals {
   private protect(state: LuaState): void {
     const { api } = this.vm;
     api.lua_createtable(state, 0, 0);
-    api.lua_createtable(state, 0, 2);
+    api.lua_createtable(state, 1, 2);
     api.lua_pushvalue(state, -3);
-    this.vm.setField(state, "__index");
+    this.setRealTable(state);
     this.vm.pushFunction(state, this.onWrite);
     this.vm.setField(state, "__newindex");
     api.lua_setmetatable(state, -2);
-    // The registry leads from the empty table to the real one.
-    api.lua_insert(state, -2);
-    api.lua_pushvalue(state, -2);
-    api.lua_insert(state, -2);
-    api.lua_rawset(state, registryIndex);
+    api.markReadOnly(state);
+    api.lua_remove(state, -2);
+  }
+
+  /** Makes the metatable below the top of the stack lead to the table on top, and removes that table. */
+  private setRealTable(state: LuaState): void {
+    const { api } = this.vm;
+    api.lua_pushvalue(state, -1);
+    api.lua_rawseti(state, -3, realTableElement);
+    this.vm.setField(state, "__index");
   }
 
   /** `("x"):rep(3)` finds its functions in the metatable of strings, which must lead to the protected library, too. */
@@ -165,7 +170,7 @@ export class LuaGlobals {
     this.vm.getField(main, 1, "string");
     this.vm.setField(main, "__index");
     this.protect(main);
-    this.metatables.string = api.luaL_ref(main, registryIndex);
+    api.lua_rawseti(main, registryIndex, LuaName.StringMetatable);
     api.lua_settop(main, -2);
   }
 
@@ -199,7 +204,7 @@ export class LuaGlobals {
     api.lua_getmetatable(main, globalsIndex);
     if (reference === undefined) api.lua_pushvalue(main, 1);
     else api.lua_rawgeti(main, registryIndex, reference);
-    vm.setField(main, "__index");
+    this.setRealTable(main);
     api.lua_settop(main, -2);
   }
 
@@ -210,50 +215,9 @@ export class LuaGlobals {
     if (set === undefined) api.lua_pushvalue(main, 1);
     else api.lua_rawgeti(main, registryIndex, set);
     vm.getField(main, -1, library);
-    api.lua_rawget(main, registryIndex);
+    api.lua_getmetatable(main, -1);
+    api.lua_rawgeti(main, -1, realTableElement);
     setConstants(vm, main, constants);
-    api.lua_settop(main, -3);
-  }
-
-  /** Lua's functions that would go around the metatables. */
-  private replacements(): Readonly<Record<string, LuaFunction>> {
-    const { vm } = this;
-    const { api } = vm;
-    return {
-      getmetatable: (state) => {
-        api.luaL_checkany(state, 1);
-        const isGlobals = api.lua_topointer(state, 1) === this.globalsAddress;
-        if (api.lua_type(state, 1) === LuaType.String) {
-          api.lua_rawgeti(state, registryIndex, this.metatables.string);
-        } else if (isGlobals) api.lua_rawgeti(state, registryIndex, this.metatables.globals);
-        else if (api.isProtected(state, 1) === 1 || api.lua_getmetatable(state, 1) === 0) {
-          api.lua_pushnil(state);
-        } else api.luaL_getmetafield(state, 1, vm.text("__metatable"));
-        return 1;
-      },
-      setmetatable: (state) => {
-        api.luaL_checktype(state, 1, LuaType.Table);
-        const type = api.lua_type(state, 2);
-        if (type !== LuaType.Nil && type !== LuaType.Table) {
-          vm.failArgument(state, 2, "nil or table expected");
-        }
-        api.checkWritable(state);
-        if (api.luaL_getmetafield(state, 1, vm.text("__metatable")) !== 0) {
-          vm.fail(state, "cannot change a protected metatable");
-        }
-        api.lua_settop(state, 2);
-        api.lua_setmetatable(state, 1);
-        return 1;
-      },
-      rawset: (state) => {
-        api.luaL_checktype(state, 1, LuaType.Table);
-        api.luaL_checkany(state, 2);
-        api.luaL_checkany(state, 3);
-        api.lua_settop(state, 3);
-        api.checkWritable(state);
-        api.lua_rawset(state, 1);
-        return 1;
-      },
-    };
+    api.lua_settop(main, -5);
   }
 }

@@ -40,7 +40,7 @@ function pushPieces(vm: LuaVm, state: LuaState): number {
   const { api, output } = vm;
   const start = output.length;
   for (;;) {
-    vm.watchdog.check(state);
+    vm.check(state);
     api.lua_pushvalue(state, 1);
     api.lua_call(state, 0, 1);
     if (api.lua_type(state, -1) === LuaType.Nil) break;

@@ -3,7 +3,7 @@
  * state, find their arguments on its stack, and return how many results they have pushed. An error of Lua passes
  * through them as a `WebAssembly.Exception`, which they must not catch.
  */
-import { LuaName } from "../../assembly/lua-abi.ts";
+import { LuaName, LuaWord } from "../../assembly/lua-abi.ts";
 import { latin1, latin1Part, latin1Text } from "../base/bytes/bytes.ts";
 import {
   type LuaApi,
@@ -16,7 +16,6 @@ import {
 } from "./api.ts";
 import { LuaOutput } from "./output.ts";
 import { trampolines } from "./trampolines.ts";
-import { Watchdog } from "./watchdog.ts";
 
 const scratchBytes = 256;
 /**
@@ -34,7 +33,6 @@ export class LuaVm {
   bytes = new Uint8Array();
   words = new Uint32Array();
   readonly output: LuaOutput;
-  readonly watchdog: Watchdog;
   private readonly memory = new WebAssembly.Memory(pages);
   /** Entries of the module's function table, which is slow to read. */
   private readonly functions: ((...values: number[]) => number)[] = [];
@@ -51,7 +49,7 @@ export class LuaVm {
   constructor(
     module: WebAssembly.Module,
     memoryMax: () => number,
-    check: (state: LuaState) => void,
+    readonly check: (state: LuaState) => void,
     private readonly noteCopy: (bytes: number) => void,
     imports: Bun.WebAssembly.Imports,
   ) {
@@ -64,11 +62,11 @@ export class LuaVm {
     this.refreshViews();
     this.api.__wasm_call_ctors();
     this.output = new LuaOutput(this);
-    this.watchdog = new Watchdog(this, check);
+    this.words[LuaWord.Hook] = this.api.__indirect_function_table.grow(1, this.api.onInstructions);
     const allocator = this.api.__indirect_function_table.grow(1, this.api.allocate);
     this.main = this.api.lua_newstate(allocator, 0);
     this.scratch = this.api.malloc(scratchBytes);
-    this.watchdog.watch(this.main);
+    this.api.watch(this.main);
     for (const [place, name] of Object.entries(luaNames)) {
       this.pushText(this.main, name);
       this.api.lua_rawseti(this.main, registryIndex, Number(place));
@@ -191,17 +189,6 @@ export class LuaVm {
     const at = this.stringAt(state, index);
     if (at === 0) this.api.luaL_checktype(state, index, LuaType.String);
     return at;
-  }
-
-  /** Returns an argument as an integer of 64 bits. `| 0` makes it C's `int`. */
-  long(state: LuaState, index: number): number {
-    const value = this.api.luaL_checknumber(state, index);
-    // What does not fit becomes the smallest integer, as on x86-64.
-    return Math.abs(value) < 2 ** 63 ? Math.trunc(value) : -(2 ** 63);
-  }
-
-  optionalLong(state: LuaState, index: number, standard: number): number {
-    return this.api.lua_type(state, index) > LuaType.Nil ? this.long(state, index) : standard;
   }
 
   textAt(state: LuaState, index: number): string {
@@ -333,8 +320,11 @@ export const luaNames: Readonly<Record<LuaName, string>> = {
   [LuaName.Argv]: "ARGV",
   [LuaName.JsonArray]: "__is_cjson_array",
   [LuaName.ReadOnly]: "Attempt to modify a readonly table",
-  // `LuaGlobals` puts the function in its place.
-  [LuaName.Next]: "next",
+  [LuaName.MetatableField]: "__metatable",
+  // `LuaGlobals` puts the real values in these places.
+  [LuaName.Next]: "",
+  [LuaName.StringMetatable]: "",
+  [LuaName.GlobalsMetatable]: "",
 };
 const typeNames = [
   "nil",

@@ -166,6 +166,7 @@ export function logFunction(
       }
       const level = Math.trunc(api.lua_tonumber(state, 1));
       if (level < 0 || level > 3) runtime.fail(state, "ERR Invalid debug level.");
+      if (!host.logs(level)) return 0;
       let line = "";
       for (let index = 2; index <= count && line.length < logLengthMax; index++) {
         if (api.lua_isstring(state, index) === 1) line += ` ${vm.textAt(state, index)}`;

@@ -243,7 +243,7 @@ export class ScriptRuntime {
   private addPlace(state: LuaState): number {
     const { vm } = this;
     const { api } = vm;
-    if (api.lua_type(state, 1) !== LuaType.Table || api.isProtected(state, 1) === 1) {
+    if (api.lua_type(state, 1) !== LuaType.Table || api.isReadOnly(state) === 1) {
       this.pushError(state, `ERR ${this.textOfError(state)}`, false);
       api.lua_replace(state, 1);
     }

@@ -108,6 +108,8 @@ export interface ScriptHost {
   takeEvents(): void;
   /** Counts a failure of the client's command, whose error is written already. */
   countFailure(client: Client): void;
+  /** Returns true if the log shows lines of this level of `redis.log`. */
+  logs(level: number): boolean;
   log(level: number, text: string): void;
   /** Whether the user of the script's client may run this command; undefined if there is no such command. */
   isAllowed(run: ScriptRun, argv: readonly Uint8Array[]): boolean | undefined;

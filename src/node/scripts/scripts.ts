@@ -27,6 +27,8 @@ import { type Script, type ScriptCall, type ScriptHost, ScriptRun } from "./scri
 
 /** How often others are served during a script that runs long. */
 const servePeriodMs = 1;
+/** The levels of `redis.log`, by their numbers. */
+const logLevels = ["debug", "verbose", "notice", "warning"] as const;
 /**
  * What a new script counts as garbage beside its text. Only a collection of everything frees what has been in the
  * cache.
@@ -305,12 +307,12 @@ export class Scripts implements ScriptHost {
     this.node.diagnostics.commandStats.of(client.hostCommand).failed++;
   }
 
+  logs(level: number): boolean {
+    return this.node.log.shows(logLevels[level] ?? "warning");
+  }
+
   log(level: number, text: string): void {
-    const { log } = this.node;
-    if (level === 0) log.debug(text);
-    else if (level === 1) log.verbose(text);
-    else if (level === 2) log.notice(text);
-    else log.warning(text);
+    this.node.log[logLevels[level] ?? "warning"](text);
   }
 
   isAllowed(run: ScriptRun, argv: readonly Uint8Array[]): boolean | undefined {

@@ -51,6 +51,19 @@ return redis.call('EVAL', 'return 1', 0)
 redis.call('SELECT', 3) redis.call('SET', 'in3', 'x') return redis.call('MEMORY', 'USAGE', 'in3') > 0
 local t = {} for i = 1, 500 do t[i] = i * 7919 % 503 end table.sort(t) return t[250]
 local t = {} for i = 1, 500 do t[i] = {} end table.sort(t)
+local t, seen = {}, {} for i = 1, 300 do t[i] = i end table.sort(t, function(a, b) seen[#seen + 1] = a .. ':' .. b return a % 7 < b % 7 end) return {t, seen}
+local t = {} for i = 200, 1, -1 do t[i] = string.char(i * 37 % 256, 0, i % 3):sub(1, 1 + i % 3) end table.sort(t) return t
+local t = {} for i = 1, 50 do t[i] = i end return {select(2, pcall(table.sort, t, function() return 0 end)), t}
+local t = {} for i = 1, 50 do t[i] = i end return {select(2, pcall(table.sort, t, function(a) return a == 25 end)), t}
+local t = {} for i = 1, 99 do t[i] = {i * 31 % 100} end table.sort(t, function(a, b) t[#t + 1] = {0} collectgarbage() return a[1] < b[1] end) return t
+local t, class = {}, {__lt = function(a, b) return a[1] > b[1] end} for i = 1, 40 do t[i] = setmetatable({i * 7 % 41}, class) end table.sort(t) return t
+local t = {3, 0/0, 1, 2, 0/0, 5, 4} table.sort(t) for i = 1, 7 do t[i] = t[i] == t[i] and t[i] or 0 end return t
+return {select(2, pcall(table.sort, {1, 'a', 2})), select(2, pcall(table.sort, {1}, 1)), select(2, pcall(table.sort)), (pcall(table.sort, {2, 1}, nil, 3))}
+return {(''):rep(5), ('ab'):rep(-1), ('abc'):rep(2.9), string.rep(12, '3'), ('abcdefg'):rep(37)}
+local t = setmetatable({}, {__metatable = 'locked'}) return {getmetatable(t), select(2, pcall(setmetatable, t, {})), select(2, pcall(setmetatable, {}, 1)), select(2, pcall(setmetatable, {}))}
+local class = {} return {getmetatable(setmetatable({}, class)) == class, getmetatable(setmetatable(setmetatable({}, class), nil)) == nil, getmetatable(1) == nil, getmetatable(math) == nil}
+pcall(function() math[1] = 1 end) collectgarbage() collectgarbage() return {math.floor(1.5), rawget(math, 'pi'), math[1] == nil, (pcall(rawset, math, 1, 1)), (pcall(setmetatable, math, {}))}
+return setmetatable({}, {__index = math}).floor(2.5)
 return table.foreach({'a'}, tostring)
 local t = {} table.insert(t, -3, 'a') return t[-3]
 return table.insert(1, 2)
@@ -69,6 +82,13 @@ return {pcall(function() ('a'):gsub('a', error) return 'went on' end)}
 return {pcall(function() coroutine.wrap(error)('x') return 'went on' end)}
 return {coroutine.wrap(function() local _, e = pcall(error, 'x') coroutine.yield(e) end)()}
 return {xpcall(function() error('x') end, function(e) return e .. select(2, pcall(error, '!')) end)}
+return {xpcall(function() error({1}) end, function(e) return e[1] + 1, 'dropped' end)}
+return {xpcall(function() error('x') end, function() end)}
+return {xpcall(error, type)}
+return {xpcall(function() error('x') end, error)}
+return {xpcall(function() error('x') end, nil)}
+return {xpcall(function() return xpcall(function() assert(false, 'a') end, string.upper) end, error)}
+return {xpcall(function() redis.call('NOSUCH') end, function(e) return redis.call('ECHO', type(e)) end)}
 local n = 0 for i = 1, 3000 do if not pcall(assert, false, 'x' .. i) then n = n + 1 end end return n
 return {('ab'):gsub('.', function(c) pcall(cjson.decode, '["a\\n') return (c:gsub('.', '%0%0')) end)}
 return {select(2, pcall(assert, nil)), select(2, pcall(assert, false, 12)), select(2, pcall(error, 12))}
