@@ -3,6 +3,7 @@
  * written in chunks, up to a size limit.
  */
 
+import { isUtf8 } from "node:buffer";
 import { encode } from "@msgpack/msgpack";
 import { latin1Text } from "../../base/bytes/bytes.ts";
 import type { Content } from "../../base/net/http-messages.ts";
@@ -29,7 +30,7 @@ export function contentOf(
 ): Content | undefined {
   const isJson = format === "json" || format === "base64";
   const isBatch = typeof replies !== "string";
-  const out = new Parts(isJson ? "utf8" : "latin1", bytesMax, garbage);
+  const out = new Parts(isJson, bytesMax, garbage);
   if (isBatch && format !== "resp2") out.add(isJson ? "[" : arrayHead(replies.length));
   let count = 0;
   for (const reply of isBatch ? replies : [replies]) {
@@ -43,13 +44,14 @@ export function contentOf(
   return out.finish();
 }
 
+/** Takes texts with one character for each byte. In a body of UTF-8, each text must consist of whole characters. */
 class Parts {
   private readonly parts: Uint8Array[] = [];
   private text = "";
   private textCount = 0;
 
   constructor(
-    private readonly encoding: "utf8" | "latin1",
+    private readonly isUtf8: boolean,
     private roomBytes: number,
     private readonly garbage: NodeSystem["garbage"],
   ) {}
@@ -70,7 +72,8 @@ class Parts {
   }
 
   private flush(): void {
-    const part = Buffer.from(this.text, this.encoding);
+    const bytes = Buffer.from(this.text, "latin1");
+    const part = this.isUtf8 && !isUtf8(bytes) ? Buffer.from(bytes.toString()) : bytes;
     this.text = "";
     this.roomBytes -= part.length;
     this.parts.push(part);
@@ -80,7 +83,7 @@ class Parts {
   }
 
   finish(): Content | undefined {
-    if (this.parts.length === 0 && this.encoding === "utf8") return this.text;
+    if (this.parts.length === 0 && this.isUtf8) return unicode(this.text);
     this.flush();
     return this.isFull ? undefined : this.parts;
   }
@@ -118,9 +121,10 @@ function writeJson(out: Parts, reply: RawReply, wantsBase64: boolean): void {
   if (isResult) out.add("}");
 }
 
+/** JSON escapes only characters of ASCII, so the other bytes pass as they are. `Parts` replaces those that are not UTF-8. */
 function writeString(out: Parts, text: string, isBase64: boolean): void {
   if (text.length <= partLength) {
-    out.add(isBase64 ? `"${btoa(text)}"` : JSON.stringify(unicode(text)));
+    out.add(isBase64 ? `"${btoa(text)}"` : JSON.stringify(text));
     return;
   }
   out.add('"');
@@ -128,7 +132,7 @@ function writeString(out: Parts, text: string, isBase64: boolean): void {
   else {
     for (let at = 0, end = 0; at < text.length && !out.isFull; at = end) {
       end = characterStart(text, at + partLength);
-      out.add(JSON.stringify(unicode(text.slice(at, end))).slice(1, -1));
+      out.add(JSON.stringify(text.slice(at, end)).slice(1, -1));
     }
   }
   out.add('"');

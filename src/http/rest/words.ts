@@ -8,10 +8,9 @@ import { badRequest, type RestRefusal } from "./refusal.ts";
 /** A command and its arguments, with one character for each byte. */
 export type Words = readonly string[];
 
-const beyondAscii = /[^\0-\x7f]/;
-
+/** Any other character takes more than one byte in UTF-8. The runtime counts these much faster than it matches a pattern. */
 function isAscii(text: string): boolean {
-  return !beyondAscii.test(text);
+  return Buffer.byteLength(text) === text.length;
 }
 
 /** Bytes that are not UTF-8 become U+FFFD. A byte-order mark stays. */

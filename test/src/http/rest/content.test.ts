@@ -30,6 +30,12 @@ test("a body that is written in parts equals one that is written at once", () =>
   }
 });
 
+test("a short body has the same characters as a long one", () => {
+  const value = [toByteText('\ufeffZoë "😀"\n'), "\xe2\x82", '\xac\xc3"\xa9\xff'];
+  const result = value.map((it) => Buffer.from(it, "latin1").toString());
+  expect(contentOf("json", resp(value), Infinity)).toBe(JSON.stringify({ result }));
+});
+
 test("the replies of a pipeline are not written beyond the limit", () => {
   let partCount = 0;
   const garbage = { add: () => partCount++, collectIfDue() {}, collectAbove() {}, collectAll() {} };
