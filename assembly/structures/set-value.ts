@@ -25,7 +25,7 @@ import {
 } from "./dict/dict";
 import { Dict, dictCount } from "./dict/layout";
 import { dictRandom } from "./dict/random";
-import { dictNext } from "./dict/walk";
+import { dictNext, dictRecordBytes } from "./dict/walk";
 import {
   IntSet,
   intsetFind,
@@ -196,6 +196,7 @@ export function setRandomMember(encoding: u32, ptr: usize): void {
  */
 export function setBytes(encoding: u32, ptr: usize, samples: u32): usize {
   if (encoding == <u32>Encoding.IntSet) return usableSize(ptr);
+  if (samples == 0) return dictBytes(ptr) + dictRecordBytes(ptr);
   const count = dictCount(ptr);
   let sampled: u32 = 0;
   let bytes: u64 = 0;

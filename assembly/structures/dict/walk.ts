@@ -4,6 +4,7 @@
  */
 
 import { BUCKET, Bucket, TAG_MASK, WIDTH } from "../../base/bucket";
+import { usableSize } from "../../base/memory";
 import { Dict, SegmentCell } from "./layout";
 
 /** The most records that one `dictScan` returns. Its `cells` must have space for them. */
@@ -38,6 +39,31 @@ export function dictNext(d: usize, at: u64): usize {
   }
   Dict.at = (<u64>cellCount) << 32;
   return 0;
+}
+
+/**
+ * Returns the bytes allocated for all records. With `extraBytes`, each record also counts what that returns for it.
+ * This loop is several times faster than `dictNext`, and reads no record itself.
+ */
+export function dictRecordBytes(
+  d: usize,
+  extraBytes: ((record: usize) => usize) | null = null,
+): usize {
+  const depth = Dict.depth(d);
+  let bytes: usize = 0;
+  for (let number: u32 = 0; number < (<u32>1) << depth;) {
+    const cell = SegmentCell.first(d) + ((<usize>number) << 3);
+    const end = SegmentCell.buckets(cell) + <usize>SegmentCell.count(cell) * BUCKET;
+    for (let bucket = SegmentCell.buckets(cell); bucket < end; bucket += BUCKET) {
+      for (let taken = Bucket.taken(bucket); taken != 0; taken &= taken - 1) {
+        const record = load<usize>(bucket + ((<usize>ctz(taken)) << 2), 16);
+        bytes += inline.always(usableSize(record));
+        if (extraBytes) bytes += extraBytes(record);
+      }
+    }
+    number += (<u32>1) << (depth - SegmentCell.depth(cell));
+  }
+  return bytes;
 }
 
 /**

@@ -152,8 +152,8 @@ export function freeRecord(r: usize): void {
   free(r);
 }
 
-/** Returns the bytes allocated for the record and its value. */
-export function recordBytes(r: usize): usize {
+/** Returns the bytes allocated for the record's value, if that is an outline value. */
+export function outlineBytes(r: usize): usize {
   const raw = FieldRecord.raw(r);
-  return usableSize(r) + (raw == 0 ? 0 : usableSize(raw));
+  return raw == 0 ? 0 : usableSize(raw);
 }

@@ -17,10 +17,10 @@ import {
   dictTakeAny,
 } from "../dict/dict";
 import { Dict, dictCount } from "../dict/layout";
-import { dictNext } from "../dict/walk";
+import { dictNext, dictRecordBytes } from "../dict/walk";
 import { lpBytes, lpCount, lpFirst } from "../listpack";
 import { ExpiringTable, NEVER } from "./expiring-fields";
-import { FieldRecord, freeRecord, newFieldRecord, RECORD_FIELD, recordBytes } from "./record";
+import { FieldRecord, freeRecord, newFieldRecord, outlineBytes, RECORD_FIELD } from "./record";
 import { copyPacked, elementsPerField, freePacked, isPacked, Packed } from "./small-hash";
 
 export function dictOf(encoding: u32, ptr: usize): usize {
@@ -55,20 +55,21 @@ export function hashCount(encoding: u32, ptr: usize): u32 {
 export function hashBytes(encoding: u32, ptr: usize, samples: u32): usize {
   if (isPacked(encoding)) return usableSize(ptr);
   const dict = dictOf(encoding, ptr);
+  const fixed = dictBytes(dict) + (encoding == <u32>Encoding.HashTableEx ? usableSize(ptr) : 0);
+  if (samples == 0) return fixed + dictRecordBytes(dict, outlineBytes);
   const count = dictCount(dict);
   let bytes: f64 = 0;
   let examined: u32 = 0;
   let at: u64 = 0;
-  while (samples == 0 || examined < samples) {
+  while (examined < samples) {
     const record = dictNext(dict, at);
     if (record == 0) break;
     at = Dict.at;
-    bytes += <f64>recordBytes(record);
+    bytes += <f64>(usableSize(record) + outlineBytes(record));
     examined++;
   }
   if (examined > 0) bytes *= <f64>count / <f64>examined;
-  const head = encoding == <u32>Encoding.HashTableEx ? usableSize(ptr) : 0;
-  return dictBytes(dict) + head + <usize>bytes;
+  return fixed + <usize>bytes;
 }
 
 /** Frees up to `budget` elements and returns how many. A result below `budget` means that the whole value is freed. */

@@ -9,6 +9,7 @@ import { copyBytes } from "../../base/bytes";
 import { alloc, canAllocate, free, roundedSize, usableSize } from "../../base/memory";
 import { dictBytes, dictFind, dictFree, dictInsertSearched, dictNew } from "../dict/dict";
 import { dictCount } from "../dict/layout";
+import { dictRecordBytes } from "../dict/walk";
 import { LpElement, lpRead } from "../listpack-element";
 import { checkPack, newPack, Pack, packAppend, packCopy, packTrim } from "./small-sorted-set";
 import { checkOrdered, insertRecord, orderedBytes, takeLast } from "./tree";
@@ -105,7 +106,8 @@ export function sortedSetBytes(encoding: u32, ptr: usize, samples: u32): usize {
   const big = BigSortedSet.of(ptr);
   const fixed = roundedSize(offsetof<BigSortedSet>()) + dictBytes(big.dict) + orderedBytes(big);
   if (big.count == 0) return fixed;
-  const wanted = samples == 0 ? big.count : min(samples, big.count);
+  if (samples == 0) return fixed + dictRecordBytes(big.dict);
+  const wanted = min(samples, big.count);
   let records: usize = 0;
   let seen: u32 = 0;
   seekRank(big, 0);

@@ -24,3 +24,18 @@ testEngines("wrong options are refused, even for a missing key", (session) => {
   }
   expect(usage("SAMPLES", "x")).toEqual({ error: "ERR value is not an integer or out of range" });
 });
+
+testEngines(
+  "SAMPLES 0 gives the same as sampling every element of a table of several segments",
+  (session) => {
+    const texts = Array.from({ length: 5000 }, (_, index) => `${index}`.padEnd(index % 300, "x"));
+    const long = "x".repeat(100_000);
+    session.call("SADD", "set", ...texts);
+    session.call("ZADD", "sorted", ...texts.flatMap((text) => ["1", text]));
+    session.call("HSET", "hash", ...texts.flatMap((text) => [text, text]), "long", long);
+    for (const key of ["set", "sorted", "hash"]) {
+      const sampled = session.call("MEMORY", "USAGE", key, "SAMPLES", "10000") as number;
+      expect(session.call("MEMORY", "USAGE", key, "SAMPLES", "0")).toBeWithin(sampled, sampled + 2);
+    }
+  },
+);
