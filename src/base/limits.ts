@@ -685,3 +685,6 @@ export const hiddenLogPeriodMs = 60_000;
 
 /** The session of a restore (CLIENT RESTORING) ends when its client has been silent for this long. */
 export const restoreSilenceMsMax = 60_000;
+
+/** The reply to ACL LIST or ACL USERS is kept for the next call, if its lines have at most this many bytes. */
+export const keptUserListBytesMax = 1024 * 1024;

@@ -1,7 +1,6 @@
 /** The ACL command. */
 
 import { Redis } from "../../../assembly/settings.ts";
-import { aclFileLines } from "../../acl/files.ts";
 import type { AclLogEntry } from "../../acl/log.ts";
 import { makeRestToken } from "../../acl/rest-token.ts";
 import {
@@ -41,6 +40,7 @@ import { arityFits, rowsInCategory, statIndex } from "../../commands/table.ts";
 import { announcedModules, reportsAtLeast } from "../../config/reported-version.ts";
 import type { ShareRequest } from "../../resp/site-instructions.ts";
 import { loadAclFile, saveAclFile } from "../access/stored-users.ts";
+import { userNames, userRules } from "../access/user-lists.ts";
 import type { HostReply } from "../host-command.ts";
 import type { AnyNode } from "../node.ts";
 import {
@@ -57,8 +57,8 @@ export const aclHandler: Handler<AnyNode> = container<AnyNode>({
   setuser: setUser,
   getuser: getUser,
   deluser: deleteUsers,
-  list: ({ node }) => bulks(aclFileLines(node.access.effectiveUsers())),
-  users: ({ node }) => bulks(node.access.names()),
+  list: ({ node }) => userRules.reply(node.access),
+  users: ({ node }) => userNames.reply(node.access),
   whoami: ({ client }) => (client.user === undefined ? nullValue : bulk(client.user)),
   cat: listCategory,
   genpass: generatePassword,

@@ -9,6 +9,7 @@ import {
   bulks,
   error,
   integer,
+  KeptReply,
   nullValue,
   ok,
   type ReplyValue,
@@ -131,7 +132,19 @@ function list(call: HostCall): ReplyValue {
   }
   const all = [...call.node.libraries.libraries.values()];
   const chosen = all.filter(({ name }) => pattern === undefined || globMatch(pattern, name, true));
-  return array(chosen.map((library) => libraryReply(library, hasCode)));
+  return array(
+    chosen.map((library) => (hasCode ? libraryReply(library, true) : summaryOf(library))),
+  );
+}
+
+/** A loaded library never changes. */
+const summaries = new WeakMap<Library, KeptReply>();
+
+function summaryOf(library: Library): ReplyValue {
+  return summaries.getOrInsertComputed(
+    library,
+    () => new KeptReply(() => libraryReply(library, false)),
+  );
 }
 
 function libraryReply(library: Library, hasCode: boolean): ReplyValue {

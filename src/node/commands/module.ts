@@ -3,7 +3,7 @@
  * shows the modules whose data types are built in.
  */
 
-import { moduleVersion } from "../../base/redis/built-in-modules.ts";
+import { builtInModules, moduleVersion } from "../../base/redis/built-in-modules.ts";
 import {
   array,
   bulk,
@@ -11,6 +11,7 @@ import {
   emptyArray,
   error,
   integer,
+  KeptReply,
   type ReplyValue,
 } from "../../base/redis/reply.ts";
 import type { Configuration } from "../../config/configuration.ts";
@@ -20,7 +21,12 @@ import { container, type Handler } from "./host-call.ts";
 const cannotLoad = error("ERR Error loading the extension. Atoll cannot load Redis modules.");
 
 export function moduleList(configuration: Configuration): ReplyValue {
-  const modules = announcedModules(configuration).map(({ name }) =>
+  return announcedModules(configuration).length === 0 ? emptyArray : allModules;
+}
+
+/** Each reply to HELLO contains this list. */
+const allModules = new KeptReply(() => {
+  const modules = builtInModules.map(({ name }) =>
     bulkMap([
       ["name", bulk(name)],
       ["ver", integer(moduleVersion)],
@@ -29,7 +35,7 @@ export function moduleList(configuration: Configuration): ReplyValue {
     ]),
   );
   return array(modules);
-}
+});
 
 export const moduleHandler: Handler = container({
   list: (call) => moduleList(call.node.configuration),
