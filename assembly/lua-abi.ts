@@ -76,6 +76,8 @@ export enum LuaName {
   /** What `getmetatable` returns for strings and for `_G`. */
   StringMetatable = 17,
   GlobalsMetatable = 18,
+  /** The function that `ipairs` returns. */
+  NextElement = 19,
 }
 
 /** Marks a read-only table. Lua does not use this bit of the garbage collector's marks, and keeps it. */

@@ -52,6 +52,9 @@ const sprintf = 466;
 /** Offsets in `Proto`. */
 const numParams = 73;
 const maxStackSize = 75;
+/** The offset of the kinds of hooks in `lua_State`, and the kind that counts instructions. */
+const hookMask = 56;
+const countHook = 8;
 /** Offsets in `Table`. */
 const marks = 5;
 const metatable = 8;
@@ -120,6 +123,13 @@ const patches: readonly Patch[] = [
   },
   { target: ["str_sub", 382], old: call(optionalInteger), new: optionalPosition },
   { target: ["str_byte", 364], old: call(optionalInteger), new: optionalPosition, count: 2 },
+  // Scripts cannot set hooks, and the watchdog always has one that counts instructions. With a constant, the compiler
+  // drops the tests for other hooks, which precede every instruction.
+  {
+    target: ["luaV_execute", 422],
+    old: [...localGet(0), ...i32Load8(hookMask)],
+    new: i32Const(countHook),
+  },
   // All global variables and libraries are read-only tables. A read goes straight to the real table, which saves two of
   // three lookups: see `assembly/lua/read-only.ts`. Local 1 points to the value that is indexed, and local 4 is its table.
   {

@@ -3,8 +3,8 @@
  * is only 32 bits in WebAssembly.
  */
 import { LuaType } from "../lua-abi";
-import { LuaState, luaL_checklstring, luaL_checknumber } from "./api";
-import { LuaString, stackSize, Value } from "./values";
+import { LuaState, luaL_checklstring, luaL_checknumber, luaL_checktype } from "./api";
+import { LuaString, stackSize, Table, Value } from "./values";
 
 const TWO_TO_63: f64 = 9.223372036854776e18;
 
@@ -16,6 +16,17 @@ export function typeAt(state: LuaState, index: i32): LuaType {
 export function stringAt(state: LuaState, index: i32): LuaString {
   if (typeAt(state, index) != LuaType.String) luaL_checklstring(state, index, 0);
   return Value.at(state, index).string;
+}
+
+/** Returns an argument that must be a number, or a string that means one. */
+export function numberAt(state: LuaState, index: i32): f64 {
+  if (typeAt(state, index) == LuaType.Number) return Value.at(state, index).number;
+  return luaL_checknumber(state, index);
+}
+
+export function tableAt(state: LuaState, index: i32): Table {
+  if (typeAt(state, index) != LuaType.Table) luaL_checktype(state, index, LuaType.Table);
+  return Value.at(state, index).table;
 }
 
 /** Cuts off the fraction. What does not fit becomes the smallest integer, as on x86-64. */
@@ -35,7 +46,7 @@ export function withPlainNaN(value: f64): f64 {
 }
 
 export function longAt(state: LuaState, index: i32): i64 {
-  return toLong(luaL_checknumber(state, index));
+  return toLong(numberAt(state, index));
 }
 
 export function optionalLongAt(state: LuaState, index: i32, standard: i64): i64 {

@@ -1,19 +1,20 @@
 /** The library `bit`: operations on 32-bit integers (https://bitop.luajit.org/semantics.html). */
-import { LuaState, lua_pushnumber, luaL_checknumber } from "./api";
+import { LuaState } from "./api";
+import { numberAt } from "./arguments";
 import { hexDigit } from "./characters";
 import { outputLength, pushOutput, writeByte } from "./output";
-import { stackSize } from "./values";
+import { pushNumber, stackSize } from "./values";
 
 /** Adding 2^52 + 2^51 moves the integer part of a number into the low bits of the sum's representation. */
 const SHIFT: f64 = 6755399441055744;
 
 /** Rounds an argument to an integer, of which the low 32 bits count. */
 function bitsAt(state: LuaState, index: i32): i32 {
-  return <i32>reinterpret<u64>(luaL_checknumber(state, index) + SHIFT);
+  return <i32>reinterpret<u64>(numberAt(state, index) + SHIFT);
 }
 
 function result(state: LuaState, bits: i32): i32 {
-  lua_pushnumber(state, bits);
+  pushNumber(state, bits);
   return 1;
 }
 

@@ -22,9 +22,11 @@ export {
 } from "./bit";
 export { redisCall, redisPcall } from "./command";
 export { format } from "./format";
+export { indexedPairs, nextElement, nextPair } from "./iteration";
 export { jsonDecode } from "./json-decode";
 export { jsonEncode } from "./json-encode";
 export { checkSoon, runProtected } from "./jumps";
+export { absolute, largest, roundDown, roundUp, smallest } from "./math";
 export { messagePack } from "./message-pack";
 export { messageUnpack, messageUnpackLimit, messageUnpackOne } from "./message-unpack";
 export { readNumber, toNumber } from "./numbers";

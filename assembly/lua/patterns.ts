@@ -73,8 +73,26 @@ export function search(
     matchEnd = match(matchStart, pattern.text + <usize>isAnchored, 0);
     if (matchEnd != NO_MATCH) return true;
     if (isAnchored) break;
+    // The attempt has shown that the start of the pattern is well formed.
+    const set = requiredSet(pattern.text);
+    if (set == 0) continue;
+    const failed = matchStart;
+    while (matchStart + 1 < textEnd && !hasAt(matchStart + 1, set)) matchStart++;
+    spend(state, <u32>(matchStart - failed));
   }
   return false;
+}
+
+/** Returns the set that the first byte of every match must be in; 0 if the pattern does not begin with one. */
+function requiredSet(item: usize): usize {
+  while (load<u8>(item) == Sign.Open) item++;
+  const sign = <i32>load<u8>(item);
+  if (sign == 0 || sign == Sign.Close || sign == Sign.End) return 0;
+  const next = <i32>load<u8>(item, 1);
+  if (sign == Char.Percent && (next == Sign.Balanced || next == Sign.Frontier || isDigit(next)))
+    return 0;
+  const repetition = <i32>load<u8>(afterSet(item));
+  return repetition == Char.Plus || !isRepeat(repetition) ? item : 0;
 }
 
 /** Pushes a capture of the last match. Without captures, the whole match counts as the first. */

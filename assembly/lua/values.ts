@@ -110,7 +110,7 @@ export class Table {
 
   /** Returns the value of an index from 1 on. It is valid until the next push. */
   element(state: LuaState, index: i32): Value {
-    if (index <= this.arrayLength) return this.valueAt(index - 1);
+    if (<u32>(index - 1) < <u32>this.arrayLength) return this.valueAt(index - 1);
     pushTable(state, this);
     lua_rawgeti(state, -1, index);
     const value = Value.top(state);
@@ -154,6 +154,13 @@ export function pushTable(state: LuaState, table: Table): void {
 export function pushCopy(state: LuaState, value: Value): void {
   pop(state, -1);
   Value.top(state).copy(value);
+}
+
+/** The stack must have room for the value. */
+export function pushNumber(state: LuaState, number: f64): void {
+  pop(state, -1);
+  Value.top(state).number = number;
+  Value.top(state).type = LuaType.Number;
 }
 
 export function stackSize(state: LuaState): i32 {

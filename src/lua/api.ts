@@ -21,6 +21,8 @@ type LibraryFunctions = Readonly<
   Record<
     | ("assertTrue" | "pairs" | "protectedCall" | "raiseError" | "rawGet" | "toNumber" | "unpack")
     | ("getMetatable" | "setMetatable" | "rawSet" | "random" | "randomSeed" | "repeat" | "sort")
+    | ("indexedPairs" | "nextElement" | "nextPair")
+    | ("absolute" | "largest" | "smallest" | "roundDown" | "roundUp")
     | ("insert" | "format" | "jsonDecode" | "jsonEncode")
     | ("find" | "firstMatch" | "gmatch" | "nextMatch" | "gsub")
     | ("tobit" | "tohex" | "bnot" | "band" | "bor" | "bxor" | "byteSwap")

@@ -96,6 +96,8 @@ export class LuaGlobals {
       assert: api.assertTrue,
       error: api.raiseError,
       getmetatable: api.getMetatable,
+      ipairs: api.indexedPairs,
+      next: api.nextPair,
       pairs: api.pairs,
       pcall: api.protectedCall,
       rawget: api.rawGet,
@@ -106,10 +108,20 @@ export class LuaGlobals {
     });
     vm.getField(main, 1, "next");
     api.lua_rawseti(main, registryIndex, LuaName.Next);
+    const [nextElement = 0, nextMatch = 0] = vm.addFunctions([api.nextElement, api.nextMatch]);
+    vm.pushFunction(main, nextElement);
+    api.lua_rawseti(main, registryIndex, LuaName.NextElement);
     vm.getField(main, 1, "math");
-    this.addFunctions({ random: api.random, randomseed: api.randomSeed });
+    this.addFunctions({
+      abs: api.absolute,
+      ceil: api.roundUp,
+      floor: api.roundDown,
+      max: api.largest,
+      min: api.smallest,
+      random: api.random,
+      randomseed: api.randomSeed,
+    });
     vm.getField(main, 1, "string");
-    const [nextMatch = 0] = vm.addFunctions([api.nextMatch]);
     vm.words[LuaWord.NextMatch] = nextMatch;
     this.addFunctions({
       find: api.find,

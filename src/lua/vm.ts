@@ -325,6 +325,7 @@ export const luaNames: Readonly<Record<LuaName, string>> = {
   [LuaName.Next]: "",
   [LuaName.StringMetatable]: "",
   [LuaName.GlobalsMetatable]: "",
+  [LuaName.NextElement]: "",
 };
 const typeNames = [
   "nil",

@@ -1,10 +1,10 @@
 /** The library `redis` of scripts: https://redis.io/docs/latest/develop/programmability/lua-api/ */
 
 import { JournalTarget } from "../../../assembly/abi.ts";
-import { LuaWord } from "../../../assembly/lua-abi.ts";
+import { LuaName, LuaWord } from "../../../assembly/lua-abi.ts";
 import { sha1 } from "../../base/hashes/sha1.ts";
 import { versionNumber } from "../../base/version.ts";
-import { type LuaState, LuaType } from "../../lua/api.ts";
+import { type LuaState, LuaType, registryIndex } from "../../lua/api.ts";
 import type { LuaLibrary } from "../../lua/library.ts";
 import type { LuaVm } from "../../lua/vm.ts";
 import type { Bridge } from "./bridge.ts";
@@ -73,8 +73,9 @@ export function redisLibrary(runtime: ScriptCommands, vm: LuaVm, host: ScriptHos
       status_reply: (state) => {
         if (!isOneString(state)) return wrongArguments(state);
         api.lua_createtable(state, 0, 1);
+        api.lua_rawgeti(state, registryIndex, LuaName.Ok);
         api.lua_pushvalue(state, 1);
-        vm.setField(state, "ok");
+        api.lua_rawset(state, -3);
         return 1;
       },
       set_repl: (state) => {

@@ -4,7 +4,6 @@
  */
 import { type Programs, progress, say } from "../pair.ts";
 import { type Choice, profile } from "../peers/cost.ts";
-import { median } from "../report.ts";
 import type { Mode } from "../server.ts";
 import { type Cost, type Finding, summaryOf, tableOf } from "./findings.ts";
 import { INTERFACE_TITLES, type InterfaceName, type Lineup, Stage } from "./interfaces.ts";
@@ -108,13 +107,11 @@ async function compare(peer: Meter, atoll: Meter, rounds: number): Promise<Cost>
   return await inTurns(peer, atoll, rounds);
 }
 
-/** The two take turns, because the speed of a shared machine drifts. */
+/** The two take turns, because the speed of a shared machine drifts. Returns the turn with the median ratio. */
 async function inTurns(peer: Meter, atoll: Meter, rounds: number): Promise<Cost> {
-  const ofPeer = [];
-  const ofAtoll = [];
-  for (let round = 0; round < rounds; round++) {
-    ofPeer.push(await peer.round());
-    ofAtoll.push(await atoll.round());
-  }
-  return { peer: median(ofPeer), atoll: median(ofAtoll) };
+  const turns: Cost[] = [];
+  for (let round = 0; round < rounds; round++)
+    turns.push({ peer: await peer.round(), atoll: await atoll.round() });
+  turns.sort((left, right) => left.atoll / left.peer - right.atoll / right.peer);
+  return turns[Math.floor(rounds / 2)];
 }

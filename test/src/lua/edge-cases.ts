@@ -64,6 +64,11 @@ local t = setmetatable({}, {__metatable = 'locked'}) return {getmetatable(t), se
 local class = {} return {getmetatable(setmetatable({}, class)) == class, getmetatable(setmetatable(setmetatable({}, class), nil)) == nil, getmetatable(1) == nil, getmetatable(math) == nil}
 pcall(function() math[1] = 1 end) collectgarbage() collectgarbage() return {math.floor(1.5), rawget(math, 'pi'), math[1] == nil, (pcall(rawset, math, 1, 1)), (pcall(setmetatable, math, {}))}
 return setmetatable({}, {__index = math}).floor(2.5)
+local t, r = {1, 2, nil, 4, 5, a = 6, [1.5] = 7, [0] = 8}, {} for k, v in pairs(t) do r[#r + 1] = k .. '=' .. v t[k] = nil end return {r, select('#', next(t)), next(t) == nil}
+local t = {1, 2, 3} return {select(2, pcall(next, t, 1.5)), select(2, pcall(next, t, 0)), select(2, pcall(next)), select('#', next(t, 3)), next(t, 1, 'more')}
+local t, r = {1, 2, [3] = 3, [4] = false, [6] = 6}, {} for i, v in ipairs(t) do r[i] = tostring(v) end return r
+local step = ipairs({}) return {{step({[0] = 'a'}, -1)}, {step({1, 2}, '1')}, {step({1, 2}, 1.9)}, select('#', step({}, -9)), select(2, pcall(step, {})), select(2, pcall(step, 1, 1)), select(2, pcall(ipairs))}
+return {math.max(1, '7', 0/0), math.min(3, 0/0, -2), math.floor('-1.5'), tostring(math.ceil(-0.5)), math.abs(-4), select(2, pcall(math.max)), select(2, pcall(math.min, 1, {}))}
 return table.foreach({'a'}, tostring)
 local t = {} table.insert(t, -3, 'a') return t[-3]
 return table.insert(1, 2)
