@@ -61,10 +61,7 @@ export class SendQueue {
     for (let at = offset; at < end;) {
       let block = this.blocks.at(-1);
       if (block === undefined || block.end === block.bytes.length) {
-        // The block is not cleared, because only the bytes that were copied into it are sent.
-        const bytes = Buffer.allocUnsafeSlow(
-          Math.min(Math.max(end - at, blockBytesMin), blockBytesMax),
-        );
+        const bytes = new Uint8Array(Math.min(Math.max(end - at, blockBytesMin), blockBytesMax));
         block = { bytes, isCopy: true, start: 0, end: 0 };
         this.blocks.push(block);
       }
