@@ -131,7 +131,8 @@ const patches: readonly Patch[] = [
     new: i32Const(countHook),
   },
   // All global variables and libraries are read-only tables. A read goes straight to the real table, which saves two of
-  // three lookups: see `assembly/lua/read-only.ts`. Local 1 points to the value that is indexed, and local 4 is its table.
+  // three lookups: see `assembly/lua/read-only.ts`. Local 1 points to the value that is indexed, and local 4 is its
+  // table.
   {
     target: ["luaV_gettable", 415],
     old: [...localGet(1), ...i32Load(0), ...localTee(4)],

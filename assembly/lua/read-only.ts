@@ -1,5 +1,6 @@
 /**
- * Read-only tables, and the functions of Lua that must not go around them. `src/lua/globals.ts` explains why they exist.
+ * Read-only tables, and the functions of Lua that must not go around them. `src/lua/globals.ts` explains why they
+ * exist.
  *
  * Scripts get an empty table with the mark `readOnlyMark`. Element 1 of its metatable is the real table, so that a
  * read can go there at once: see the patch of `luaV_gettable` in `build/lua-patches.ts`.

@@ -121,7 +121,7 @@ function writeJson(out: Parts, reply: RawReply, wantsBase64: boolean): void {
   if (isResult) out.add("}");
 }
 
-/** JSON escapes only characters of ASCII, so the other bytes pass as they are. `Parts` replaces those that are not UTF-8. */
+/** JSON escapes only ASCII, so the other bytes pass as they are. `Parts` replaces those that are not UTF-8. */
 function writeString(out: Parts, text: string, isBase64: boolean): void {
   if (text.length <= partLength) {
     out.add(isBase64 ? `"${btoa(text)}"` : JSON.stringify(text));

@@ -8,7 +8,7 @@ import { badRequest, type RestRefusal } from "./refusal.ts";
 /** A command and its arguments, with one character for each byte. */
 export type Words = readonly string[];
 
-/** Any other character takes more than one byte in UTF-8. The runtime counts these much faster than it matches a pattern. */
+/** Any other character takes two bytes or more in UTF-8. Counting bytes is much faster than matching a pattern. */
 function isAscii(text: string): boolean {
   return Buffer.byteLength(text) === text.length;
 }
