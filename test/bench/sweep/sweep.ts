@@ -59,14 +59,15 @@ async function warmUp({ atoll, peers }: Lineup): Promise<void> {
     using admin = await respSender(port);
     await admin.prepare(preparation)();
   }
-  const call = [
+  const commands = [
     ["SET", "{t}k", "v"],
     ["CLIENT", "ID"],
     ["PUBLISH", "c", "m"],
     ["EVAL", "return 1", "1", "{t}k"],
   ];
   using sender = await senderTo(atoll);
-  const send = sender.prepare(Array.from({ length: 250 }, () => call).flat());
+  // Equal commands follow each other. With several shards, each change of kind would wait for a round trip.
+  const send = sender.prepare(commands.flatMap((command) => Array(250).fill(command)));
   for (let round = 0; round < SHARED_WARM_UP_ROUNDS; round++) await send();
 }
 
