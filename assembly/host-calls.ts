@@ -37,7 +37,7 @@ import {
 import { Entry } from "./keyspace/entry";
 import { dataMax, evict, freeForAllocation, setHiddenSampleHooks } from "./keyspace/eviction";
 import { expireReplicaKeys, expireSlice, expiringExamined } from "./keyspace/expiry";
-import { expireFields } from "./keyspace/field-expiry";
+import { expireFields, hasFieldsLeft } from "./keyspace/field-expiry";
 import { endUnit, Journal } from "./keyspace/journal";
 import { deleteFound, refreshClock } from "./keyspace/keyspace";
 import { MovingKeys } from "./keyspace/moving-keys";
@@ -267,6 +267,11 @@ export function expireCycle(nowMs: f64, budget: u32): u32 {
 }
 
 let expireExamined: u32 = 0;
+
+/** Returns whether the last `expireCycle` has left hashes that may have expired fields. */
+export function expireCycleHasFieldsLeft(): bool {
+  return hasFieldsLeft;
+}
 
 /** Returns how many keys and fields with an expiry time the last `expireCycle` has examined. */
 export function expireCycleExamined(): u32 {

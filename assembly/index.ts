@@ -53,6 +53,7 @@ export {
   evictMore,
   expireCycle,
   expireCycleExamined,
+  expireCycleHasFieldsLeft,
   expiresCount,
   init,
   keyCount,

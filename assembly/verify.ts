@@ -3,6 +3,7 @@
  * check their invariants.
  */
 
+import { comparisonCount } from "./base/bytes";
 import { Dict } from "./structures/dict/layout";
 import { TreeCursor } from "./structures/id-tree/id-tree";
 
@@ -83,6 +84,12 @@ export function dictCursor(): u64 {
 /** Counted only in the build with assertions. */
 export function dictPlaced(): u32 {
   return Dict.placed;
+}
+export function comparisons(): u32 {
+  return comparisonCount;
+}
+export function dictVisited(): u32 {
+  return Dict.visited;
 }
 
 export { treeInsert, treePop, treeRemove } from "./structures/id-tree/change";

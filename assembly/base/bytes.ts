@@ -1,10 +1,15 @@
 /** Comparing and writing byte strings in linear memory. */
+import { VERIFY } from "../config";
+
+/** For tests: the number of calls of `bytesEqual` so far. Counted only in the build with assertions. */
+export let comparisonCount: u32 = 0;
 
 /**
  * Returns whether two byte strings of the same `length` are equal. Compares eight bytes at a time; the last eight may
  * overlap the ones before.
  */
 export function bytesEqual(left: usize, right: usize, length: u32): bool {
+  if (VERIFY) comparisonCount++;
   if (length >= 8) {
     const last = <usize>length - 8;
     for (let at: usize = 0; at < last; at += 8) {

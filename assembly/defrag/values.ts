@@ -36,10 +36,7 @@ export function defragValue(e: usize): bool {
         Entry.type(e) == ValueType.Hash ? Records.Fields : Records.Members,
       );
     case Encoding.HashTableEx:
-      return defragDict(
-        relocateAt(relocateAt(place) + offsetof<ExpiringTable>("dict")),
-        Records.Fields,
-      );
+      return defragExpiringTable(relocateAt(place));
     case Encoding.SkipList:
       return defragSortedSet(BigSortedSet.of(relocateAt(place)));
     case Encoding.Quicklist:
@@ -58,6 +55,11 @@ export function defragValue(e: usize): bool {
     default:
       return unreachable();
   }
+}
+
+function defragExpiringTable(ptr: usize): bool {
+  relocateAt(ptr + offsetof<ExpiringTable>("tree"));
+  return defragDict(relocateAt(ptr + offsetof<ExpiringTable>("dict")), Records.Fields);
 }
 
 function defragFilter(ptr: usize): void {

@@ -11,6 +11,7 @@ import { completeListpack, QuickNode } from "../structures/list/node";
 import { Quicklist } from "../structures/list/quicklist";
 import { lpFirst, lpNext } from "../structures/listpack";
 import { encodedSize, LpElement, lpGet } from "../structures/listpack-element";
+import { PackedSet } from "../structures/packed-set";
 import { MEMBER_HEADER } from "../structures/set-value";
 import { Pack } from "../structures/sorted-set/small-sorted-set";
 import { MemberRecord, OrderedSet } from "../structures/sorted-set/tree-node";
@@ -38,6 +39,14 @@ export function digestSet(cursor: SaveCursor): bool {
   if (cursor.encoding == <u32>Encoding.IntSet) {
     for (let index: u32 = 0; index < IntSet.count(ptr); index++)
       Digest.include(hashInteger(IntSet.get(ptr, index)));
+    return true;
+  }
+  if (cursor.encoding == <u32>Encoding.Listpack) {
+    let text = PackedSet.texts(ptr);
+    for (let index: u32 = 0; index < PackedSet.count(ptr); index++) {
+      Digest.include(hashBytes(text, PackedSet.lengthAt(ptr, index)));
+      text += PackedSet.lengthAt(ptr, index);
+    }
     return true;
   }
   for (let record = cursor.next(ptr); record != 0; record = cursor.next(ptr)) {

@@ -10,8 +10,8 @@ import { clientFlags, isReplica, now } from "../base/frame";
 import { Stats } from "../base/stats";
 import { dictFind } from "../structures/dict/dict";
 import { Dict } from "../structures/dict/layout";
-import { DICT_SCAN_MAX, dictScan } from "../structures/dict/walk";
-import { ExpiringTable, NEVER } from "../structures/hash/expiring-fields";
+import { DICT_SCAN_MAX } from "../structures/dict/walk";
+import { ExpiringTable, NEVER, NO_REGION } from "../structures/hash/expiring-fields";
 import { CurrentHash, HashText } from "../structures/hash/fields";
 import { FieldRecord } from "../structures/hash/record";
 import { hashExpires, hashNextExpiry } from "../structures/hash/value";
@@ -38,6 +38,8 @@ import { ReplicaExpiry, ReplicaKey } from "./writable-replica-keys";
 
 /** Fields that were deleted since the current slice began. */
 let removed: u32 = 0;
+/** The records of one step through a region of a large hash. */
+const scanned: usize = memory.data(DICT_SCAN_MAX * 4, 16);
 
 /**
  * Returns whether the current client sees expired fields, which only the link to the primary, the source of an
@@ -59,6 +61,42 @@ export function isVisible(place: usize): bool {
 export function allVisible(): bool {
   if (!hashExpires(CurrentHash.encoding)) return true;
   return hashNextExpiry(CurrentHash.encoding, CurrentHash.ptr) >= now || seesExpired();
+}
+
+/** Returns the number of fields in the open hash that the current client sees. */
+export function visibleCount(): u32 {
+  if (allVisible()) return CurrentHash.count();
+  if (!CurrentHash.isPacked()) {
+    return CurrentHash.count() - countExpired(ExpiringTable.at(CurrentHash.ptr));
+  }
+  let count: u32 = 0;
+  for (let place = CurrentHash.first(); place != 0; place = CurrentHash.next(place)) {
+    if (isVisible(place)) count++;
+  }
+  return count;
+}
+
+/** Also corrects the bounds that are too low, because no cycle does that on a replica or while fields are held. */
+function countExpired(table: ExpiringTable): u32 {
+  table.fitRegions();
+  let expired: u32 = 0;
+  let region = table.nextRegionBefore(now, 0);
+  for (; region != NO_REGION; region = table.nextRegionBefore(now, region + 1)) {
+    let earliest = NEVER;
+    let position = table.startOf(region);
+    do {
+      const count = table.scanRegion(position, scanned);
+      position = Dict.cursor;
+      for (let i: u32 = 0; i < count; i++) {
+        const at = FieldRecord.expireAt(load<usize>(scanned + ((<usize>i) << 2)));
+        if (at == 0) continue;
+        if (at < now) expired++;
+        earliest = min(earliest, at);
+      }
+    } while (position != 0);
+    table.setBound(region, earliest);
+  }
+  return expired;
 }
 
 /**
@@ -147,7 +185,9 @@ const HELD_REVISIT_MS: i64 = 3_600_000;
 
 /** Hashes of one bucket that have expired fields. */
 const dueHashes: usize = memory.data(16 * 4, 16);
-const scanned: usize = memory.data(DICT_SCAN_MAX * 4, 16);
+
+/** Whether the last slice has ended before its pass through the databases did. */
+export let hasFieldsLeft: bool = false;
 
 /**
  * Examines about `budget` fields and deletes the expired ones. Continues where the last call ended. Returns how many it
@@ -155,6 +195,7 @@ const scanned: usize = memory.data(DICT_SCAN_MAX * 4, 16);
  */
 export function expireFields(databaseTotal: u32, exists: (index: u32) => bool, budget: u32): u32 {
   removed = 0;
+  hasFieldsLeft = false;
   if (!isReplica) expireInDatabases(databaseTotal, exists, budget);
   return removed;
 }
@@ -173,7 +214,10 @@ function expireInDatabases(databaseTotal: u32, exists: (index: u32) => bool, bud
     if (database.fieldExpiry == 0) continue;
     const isComplete = database.fieldExpiry > fieldTick(now) || expireInDatabase(database);
     if (database.fieldExpiry != 0) Stats.dueBy(tickStart(database.fieldExpiry));
-    if (!isComplete) return;
+    if (isComplete) continue;
+    // A database before the first one belongs to the next pass, which can wait for the next round of the cron.
+    hasFieldsLeft = index >= start;
+    return;
   }
 }
 
@@ -183,10 +227,9 @@ function expireInDatabase(database: Database): bool {
   while (slot < SLOT_COUNT) {
     const tick = database.factsOf(slot).fieldExpiry;
     if (tick != 0 && tick <= fieldTick(now) && !HiddenSlots.has(slot)) {
-      expireInSlot(database, slot);
+      const isDone = expireInSlot(database, slot);
       if (budgetLeft <= 0) {
-        // The next slice resumes at this slot. That is cheap even if the slot turns out to be finished.
-        cycleSlot = slot;
+        cycleSlot = isDone ? slot + 1 : slot;
         return false;
       }
     }
@@ -206,9 +249,9 @@ function expireInDatabase(database: Database): bool {
 
 /**
  * Continues the walk of a slot while the budget lasts. The slot counts as due until the walk ends and the earliest
- * expiry time of its fields is known.
+ * expiry time of its fields is known. Returns whether the walk has ended.
  */
-function expireInSlot(database: Database, slot: u32): void {
+function expireInSlot(database: Database, slot: u32): bool {
   const facts = database.factsOf(slot);
   const table = database.table(slot);
   const walk = ExpiryWalks.fields;
@@ -217,24 +260,25 @@ function expireInSlot(database: Database, slot: u32): void {
     const due = collectDue(table.bucketAt(walk.index));
     for (let i: u32 = 0; i < due; i++) {
       // The next slice continues with the rest of the bucket.
-      if (budgetLeft <= 0) return;
+      if (budgetLeft <= 0) return false;
       const e = load<usize>(dueHashes + ((<usize>i) << 2));
       const mustWait = mustBeSavedFirst(database, slot, e);
       const at = mustWait
         ? hashNextExpiry(Entry.encoding(e), Entry.pointer(e))
         : expireInHash(database, slot, e);
-      if (at < now && !mustWait) return;
+      if (at < now && !mustWait) return false;
       walk.noteExpiry(changetype<usize>(facts), <f64>at);
     }
     walk.index++;
     budgetLeft--;
   }
   // Keep the old bound if the walk is unfinished, or was cancelled because the slot's last key was deleted.
-  if (walk.facts != changetype<usize>(facts) || walk.index < table.walkCount) return;
+  if (walk.facts != changetype<usize>(facts) || walk.index < table.walkCount) return false;
   const next = walk.next;
   walk.stop();
   facts.fieldExpiry = 0;
   if (next < <f64>NEVER) noteFieldExpiry(database, slot, <i64>next);
+  return true;
 }
 
 /** Collects the hashes of a bucket that have expired fields, and notes the earliest expiry time of the others. */
@@ -311,42 +355,44 @@ function expireInListpack(database: Database, e: usize): void {
   }
 }
 
-/**
- * Continues scanning a hash table and deletes its expired fields. A completed scan stores the earliest expiry time of
- * the remaining fields in `table.next`.
- */
+/** Deletes the expired fields of a hash table, region by region. When none is left, `table.next` is raised. */
 function expireInTable(database: Database, e: usize): void {
   const table = ExpiringTable.at(CurrentHash.ptr);
-  while (budgetLeft > 0) {
-    if (table.expiring == 0) {
-      table.next = NEVER;
+  while (true) {
+    let position = table.cursor;
+    if (position == 0) {
+      table.fitRegions();
+      if (table.earliestBound >= now) break;
+      position = table.startOf(table.nextRegionBefore(now, 0));
       table.searched = NEVER;
-      table.cursor = 0;
-      return;
     }
-    if (table.cursor == 0) table.searched = NEVER;
-    const count = dictScan(table.dict, table.cursor, scanned);
-    const cursor = Dict.cursor;
-    budgetLeft -= <i32>count + 1;
-    for (let i: u32 = 0; i < count; i++) {
-      const record = load<usize>(scanned + ((<usize>i) << 2));
-      const at = FieldRecord.expireAt(record);
-      if (at == 0) continue;
-      if (at >= now) {
-        table.searched = min(table.searched, at);
-        continue;
-      }
-      const field = FieldRecord.fieldPtr(record);
-      const length = FieldRecord.fieldLength(record);
-      if (!Journal.reserve(<usize>length + Entry.keyLength(e))) return;
-      journalDeletion(database, e, field, length);
-      CurrentHash.found = dictFind(table.dict, field, length);
-      removeExpired(e);
-    }
-    table.cursor = cursor;
-    if (cursor == 0) {
-      table.next = table.searched;
-      return;
-    }
+    if (budgetLeft <= 0 || !expireAtPosition(database, e, position)) return;
+    if (table.cursor == 0) table.setBound(table.regionOf(position), table.searched);
   }
+  table.next = table.earliestBound;
+}
+
+/** Does one step of the search in a region, and advances the cursor. Returns false when the journal has no space. */
+function expireAtPosition(database: Database, e: usize, position: u64): bool {
+  const table = ExpiringTable.at(CurrentHash.ptr);
+  const count = table.scanRegion(position, scanned);
+  const cursor = Dict.cursor;
+  budgetLeft -= <i32>count + 1;
+  for (let i: u32 = 0; i < count; i++) {
+    const record = load<usize>(scanned + ((<usize>i) << 2));
+    const at = FieldRecord.expireAt(record);
+    if (at == 0) continue;
+    if (at >= now) {
+      table.searched = min(table.searched, at);
+      continue;
+    }
+    const field = FieldRecord.fieldPtr(record);
+    const length = FieldRecord.fieldLength(record);
+    if (!Journal.reserve(<usize>length + Entry.keyLength(e))) return false;
+    journalDeletion(database, e, field, length);
+    CurrentHash.found = dictFind(table.dict, field, length);
+    removeExpired(e);
+  }
+  table.cursor = cursor;
+  return true;
 }

@@ -22,7 +22,7 @@ export class SlotFacts {
   expires: u32;
   /** Lower bound of the expiry times of the slot's entries, in milliseconds. */
   nextExpiry: f64;
-  /** First watched key of the slot; see `watch.ts`. */
+  /** The dict of the slot's watched keys, or 0; see `watched-keys.ts`. */
   watchers: usize;
   /** Lower bound of the expiry times of hash fields in the slot, as a tick (see `fieldTick`); 0: no field expires. */
   fieldExpiry: u32;

@@ -126,7 +126,8 @@ export function watch(): void {
     replyError("ERR WATCH inside MULTI is not allowed");
     return;
   }
-  if (!canAllocate(queuedSize() + ((<usize>argc) << 6) + SlotDirectory.bytesFor(argc))) {
+  // Each key needs a record, and may be the first in a new dict.
+  if (!canAllocate(queuedSize() + ((<usize>argc) << 7) + SlotDirectory.bytesFor(argc))) {
     replyOutOfMemory();
     return;
   }

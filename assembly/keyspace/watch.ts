@@ -10,6 +10,9 @@ import { ClientState } from "../base/client";
 import { client, now, setClient } from "../base/frame";
 import { alloc, free } from "../base/memory";
 import { Stats } from "../base/stats";
+import { dictPeek } from "../structures/dict/dict";
+import { Dict } from "../structures/dict/layout";
+import { dictNext } from "../structures/dict/walk";
 import {
   Database,
   databaseAt,
@@ -23,28 +26,13 @@ import { MovingKeys } from "./moving-keys";
 import { BLOCK_SLOTS } from "./slot-directory";
 import { isSaved } from "./snapshot-progress";
 import { invalidateKey } from "./tracking";
-
-/** 32 bytes, followed by the key. Each record is in two lists: its slot's and its client's. */
-@unmanaged
-class WatchedKey {
-  slotNext: usize;
-  slotPrevious: usize;
-  clientNext: usize;
-  client: usize;
-  database: u32;
-  slot: u32;
-  /** 1: the key had already expired when WATCH was called, so its removal is not a change. */
-  expired: u32;
-  keyLength: u32;
-
-  @inline static at(ptr: usize): WatchedKey {
-    return changetype<WatchedKey>(ptr);
-  }
-  @inline get key(): usize {
-    return changetype<usize>(this) + 32;
-  }
-}
-if (offsetof<WatchedKey>() != 32) ERROR("WatchedKey must be 32 bytes");
+import {
+  linkSearched,
+  searchWatched,
+  unlinkWatched,
+  WATCHED_HEADER,
+  WatchedKey,
+} from "./watched-keys";
 
 /** Saves an entry that the running snapshot has not saved yet. Set by the snapshot. */
 let saveHook: (database: Database, e: usize) => void = ignoreChange;
@@ -122,10 +110,9 @@ export function beforeQuietWriteTo(database: Database, slot: u32, key: usize, le
   beforeQuietWrite(database, slot, find(database, slot, key, length));
 }
 
-function touchWatched(first: usize, key: usize, length: u32, removal: bool): void {
-  for (let ptr = first; ptr != 0; ptr = WatchedKey.at(ptr).slotNext) {
+function touchWatched(watchers: usize, key: usize, length: u32, removal: bool): void {
+  for (let ptr = dictPeek(watchers, key, length); ptr != 0; ptr = WatchedKey.at(ptr).keyNext) {
     const watched = WatchedKey.at(ptr);
-    if (!Search.matches(watched.key, watched.keyLength, key, length)) continue;
     if (removal && watched.expired != 0) {
       watched.expired = 0;
       continue;
@@ -147,15 +134,6 @@ function hasExpired(e: usize): bool {
   return Entry.expires(e) && Entry.expireAt(e) < now;
 }
 
-/** Returns whether any client watches the key. `first` is the head of the slot's list of watched keys. */
-function isWatched(first: usize, key: usize, length: u32): bool {
-  for (let ptr = first; ptr != 0; ptr = WatchedKey.at(ptr).slotNext) {
-    const watched = WatchedKey.at(ptr);
-    if (Search.matches(watched.key, watched.keyLength, key, length)) return true;
-  }
-  return false;
-}
-
 function isOwnRecord(ptr: usize, key: usize, length: u32): bool {
   const known = WatchedKey.at(ptr);
   if (known.client != client || known.database != ClientState.at(client).database) return false;
@@ -166,20 +144,18 @@ function isOwnRecord(ptr: usize, key: usize, length: u32): bool {
 export function watchKey(slot: u32, key: usize, length: u32): void {
   const state = ClientState.at(client);
   const database = databaseAt(state.database);
-  database.allocateSlot(slot);
-  const facts = database.factsOf(slot);
-  const isKnown = isWatched(facts.watchers, key, length);
-  // If the client already watches the key, the record is in both the client's list and the slot's. Walking the two
+  const first = searchWatched(database, slot, key, length);
+  // If the client already watches the key, the record is in both the client's list and the key's. Walking the two
   // together lets the search stop at the end of the shorter list.
-  let own: usize = isKnown ? state.watched : 0;
-  let ofSlot = facts.watchers;
-  while (own != 0 && ofSlot != 0) {
-    if (isOwnRecord(own, key, length) || isOwnRecord(ofSlot, key, length)) return;
+  let own = state.watched;
+  let ofKey = first;
+  while (own != 0 && ofKey != 0) {
+    if (isOwnRecord(own, key, length) || WatchedKey.at(ofKey).client == client) return;
     own = WatchedKey.at(own).clientNext;
-    ofSlot = WatchedKey.at(ofSlot).slotNext;
+    ofKey = WatchedKey.at(ofKey).keyNext;
   }
   const e = find(database, slot, key, length);
-  const ptr = alloc(32 + <usize>length);
+  const ptr = alloc(<usize>length + WATCHED_HEADER);
   const watched = WatchedKey.at(ptr);
   watched.client = client;
   watched.database = state.database;
@@ -187,13 +163,8 @@ export function watchKey(slot: u32, key: usize, length: u32): void {
   watched.expired = e != 0 && hasExpired(e) ? 1 : 0;
   watched.keyLength = length;
   copyBytes(watched.key, key, length);
-  if (!isKnown) Stats.add(Stat.WatchedKeys, 1);
+  linkSearched(database, ptr, first);
   if (state.watchCount == 0) Stats.add(Stat.WatchingClients, 1);
-  watched.slotPrevious = 0;
-  watched.slotNext = facts.watchers;
-  if (facts.watchers != 0) WatchedKey.at(facts.watchers).slotPrevious = ptr;
-  facts.watchers = ptr;
-  database.table(slot).interest |= Interest.Watch;
   watched.clientNext = state.watched;
   state.watched = ptr;
   state.watchCount++;
@@ -206,17 +177,7 @@ export function unwatchAll(ptr: usize): void {
   while (node != 0) {
     const watched = WatchedKey.at(node);
     const next = watched.clientNext;
-    const database = databaseAt(watched.database);
-    const facts = database.factsOf(watched.slot);
-    if (watched.slotNext != 0) WatchedKey.at(watched.slotNext).slotPrevious = watched.slotPrevious;
-    if (watched.slotPrevious != 0) {
-      WatchedKey.at(watched.slotPrevious).slotNext = watched.slotNext;
-    } else {
-      facts.watchers = watched.slotNext;
-      if (facts.watchers == 0) database.table(watched.slot).interest &= ~(<u32>Interest.Watch);
-      releaseSlotLater(database, watched.slot);
-    }
-    if (!isWatched(facts.watchers, watched.key, watched.keyLength)) Stats.add(Stat.WatchedKeys, -1);
+    unlinkWatched(databaseAt(watched.database), watched);
     free(node);
     node = next;
   }
@@ -259,20 +220,32 @@ export function touchDatabase(index: u32, other: i32): void {
     slot < SLOT_COUNT;
     slot = database.nextAllocated(slot + 1)
   ) {
-    for (let ptr = database.factsOf(slot).watchers; ptr != 0; ptr = WatchedKey.at(ptr).slotNext) {
-      const watched = WatchedKey.at(ptr);
-      const here = find(database, slot, watched.key, watched.keyLength);
-      const there = other >= 0 ? find(databaseAt(other), slot, watched.key, watched.keyLength) : 0;
-      if (here == 0 && there == 0) continue;
-      if (watched.expired != 0) {
-        if (there == 0) watched.expired = 0;
-        if (there == 0 || hasExpired(there)) continue;
-      } else if (here == 0 && hasExpired(there)) {
-        watched.expired = 1;
-        continue;
-      }
-      markDirty(watched.client);
+    const watchers = database.factsOf(slot).watchers;
+    if (watchers == 0) continue;
+    for (let first = dictNext(watchers, 0); first != 0; first = dictNext(watchers, Dict.at)) {
+      touchReplacedKey(database, other, first);
     }
+  }
+}
+
+/** Does the work of `touchDatabase` for the records of one key. */
+function touchReplacedKey(database: Database, other: i32, first: usize): void {
+  const slot = WatchedKey.at(first).slot;
+  const key = WatchedKey.at(first).key;
+  const length = WatchedKey.at(first).keyLength;
+  const here = find(database, slot, key, length);
+  const there = other >= 0 ? find(databaseAt(other), slot, key, length) : 0;
+  if (here == 0 && there == 0) return;
+  for (let ptr = first; ptr != 0; ptr = WatchedKey.at(ptr).keyNext) {
+    const watched = WatchedKey.at(ptr);
+    if (watched.expired != 0) {
+      if (there == 0) watched.expired = 0;
+      if (there == 0 || hasExpired(there)) continue;
+    } else if (here == 0 && hasExpired(there)) {
+      watched.expired = 1;
+      continue;
+    }
+    markDirty(watched.client);
   }
 }
 

@@ -178,7 +178,7 @@ function addField(
   if (expireAt != 0) {
     const table = ExpiringTable.at(Loading.ptr);
     table.expiring++;
-    table.note(expireAt);
+    table.noteFound(expireAt);
   }
   return true;
 }

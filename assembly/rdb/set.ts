@@ -7,6 +7,7 @@ import { dictReserve } from "../structures/dict/dict";
 import { IntSet, intsetValid } from "../structures/intset";
 import { lpCount, lpFirst, lpNext, lpValid } from "../structures/listpack";
 import { LpElement, lpRead } from "../structures/listpack-element";
+import { PackedSet } from "../structures/packed-set";
 import {
   intsetMax,
   MEMBER_HEADER,
@@ -42,11 +43,24 @@ export function saveSet(cursor: SaveCursor): bool {
     cursor.step = 1;
     RdbWriter.length(setCount(cursor.encoding, ptr));
   }
+  if (cursor.encoding == <u32>Encoding.Listpack) {
+    savePacked(ptr);
+    return true;
+  }
   for (let record = cursor.next(ptr); record != 0; record = cursor.next(ptr)) {
     RdbWriter.string(record + MEMBER_HEADER, load<u32>(record));
     if (StepLimits.countElement()) return false;
   }
   return true;
+}
+
+/** It cannot use `setNext`, because a snapshot may save a set while a command holds a `Member`. */
+function savePacked(ptr: usize): void {
+  let text = PackedSet.texts(ptr);
+  for (let index: u32 = 0; index < PackedSet.count(ptr); index++) {
+    RdbWriter.string(text, PackedSet.lengthAt(ptr, index));
+    text += PackedSet.lengthAt(ptr, index);
+  }
 }
 
 /** Reads the beginning of a value, or all of it: sets `ptr`, `encoding` and `left` of `Loading`. */

@@ -14,6 +14,7 @@ import { completeListpack, QuickNode } from "../structures/list/node";
 import { Quicklist } from "../structures/list/quicklist";
 import { lpFirst, lpNext } from "../structures/listpack";
 import { LpElement, lpRead } from "../structures/listpack-element";
+import { PackedSet } from "../structures/packed-set";
 import { MEMBER_HEADER } from "../structures/set-value";
 import { listpackBytesMax, listpackOfPack } from "../structures/sorted-set/redis-listpack";
 import { MemberRecord, OrderedSet } from "../structures/sorted-set/tree-node";
@@ -61,6 +62,14 @@ export function rewriteSet(cursor: SaveCursor): bool {
       if (cursor.index == IntSet.count(ptr)) break;
       CommandWriter.element("SADD");
       CommandWriter.int(IntSet.get(ptr, cursor.index));
+      cursor.index++;
+    } else if (cursor.encoding == <u32>Encoding.Listpack) {
+      if (cursor.index == PackedSet.count(ptr)) break;
+      CommandWriter.element("SADD");
+      CommandWriter.bytes(
+        PackedSet.textAt(ptr, cursor.index),
+        PackedSet.lengthAt(ptr, cursor.index),
+      );
       cursor.index++;
     } else {
       const record = cursor.next(ptr);

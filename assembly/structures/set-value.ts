@@ -1,8 +1,9 @@
 /**
- * Set values: an array of integers (intset.ts) or a hash table of members (dict.ts). A member of a table is an
- * allocation {u32 length, bytes}. As in Redis 7.0, an array becomes a table when a member is added that is not an
- * integer, or when it has more than `set-max-intset-entries` integers. A table never becomes an array again.
- * `encoding` is the encoding of the value's entry.
+ * Set values: an array of integers (intset.ts), a packed set (packed-set.ts, with `Encoding.Listpack`) or a hash table
+ * of members (dict.ts). A member of a table is an allocation {u32 length, bytes}. As in Redis 7.0, an array is
+ * converted when a member is added that is not an integer, or when it has more than `set-max-intset-entries` integers.
+ * A packed set becomes a table when it outgrows its limits; clients and files cannot tell these two apart. No set is
+ * ever converted back. `encoding` is the encoding of the value's entry.
  */
 import { Encoding } from "../abi";
 import { copyBytes } from "../base/bytes";
@@ -34,12 +35,22 @@ import {
   intsetRemoveFound,
   intsetValid,
 } from "./intset";
+import {
+  checkPackedSet,
+  PACKED_LENGTH_MAX,
+  PACKED_MEMBERS_MAX,
+  PackedSet,
+  packedSetAppend,
+  packedSetFind,
+  packedSetNew,
+  packedSetRemoveFound,
+} from "./packed-set";
 
 /** Bytes before the text of a member. */
 export const MEMBER_HEADER: u32 = 4;
 /** The most integers that Redis allows in an array, whatever the configuration says. */
 const INTSET_MAX: f64 = 1073741824;
-/** The most bytes that one integer takes after its conversion to a member of a table. */
+/** The most bytes that one integer takes as a member of a table. A text takes less, besides its own bytes. */
 const CONVERTED_BYTES: u64 = 48;
 
 const integerText: usize = memory.data(32, 16);
@@ -64,31 +75,35 @@ export class SetValue {
 
 /** Returns the encoding of a new set, which depends on its first member. */
 export function setEncodingFor(key: usize, length: u32): u32 {
-  return parseInt64(key, <i32>length) ? Encoding.IntSet : Encoding.HashTable;
+  return parseInt64(key, <i32>length) ? Encoding.IntSet : Encoding.Listpack;
 }
 
 export function setNew(encoding: u32): usize {
+  if (encoding == <u32>Encoding.Listpack) return packedSetNew();
   return encoding == <u32>Encoding.IntSet ? intsetNew() : dictNew(MEMBER_HEADER);
 }
 
 /** Returns the number of members. */
 export function setCount(encoding: u32, ptr: usize): u32 {
+  if (encoding == <u32>Encoding.Listpack) return PackedSet.count(ptr);
   return encoding == <u32>Encoding.IntSet ? IntSet.count(ptr) : dictCount(ptr);
 }
 
 /** Returns whether the set contains the member. Stores its place for `setInsertSearched` and `setRemoveFound`. */
 export function setHas(encoding: u32, ptr: usize, key: usize, length: u32): bool {
   if (encoding == <u32>Encoding.HashTable) return dictFind(ptr, key, length) != 0;
+  if (encoding == <u32>Encoding.Listpack) return packedSetFind(ptr, key, length);
   SetValue.isInteger = parseInt64(key, <i32>length);
   if (!SetValue.isInteger) return false;
   SetValue.integer = parsedInt64();
   return intsetFind(ptr, SetValue.integer);
 }
 
-/** Returns whether there is enough memory to add a member. An array may have to become a table. */
+/** Returns whether there is enough memory to add a member. The set may have to become a table. */
 export function setCanInsert(encoding: u32, ptr: usize, length: u32): bool {
   if (encoding == <u32>Encoding.HashTable) return canAllocate(<usize>length + 128);
-  const bytes = (<u64>IntSet.count(ptr) + 1) * CONVERTED_BYTES + <u64>length + 128;
+  let bytes = (<u64>setCount(encoding, ptr) + 1) * CONVERTED_BYTES + <u64>length + 128;
+  if (encoding == <u32>Encoding.Listpack) bytes += PackedSet.textBytes(ptr);
   return bytes < <u64>u32.MAX_VALUE && canAllocate(<usize>bytes);
 }
 
@@ -96,13 +111,18 @@ export function setCanInsert(encoding: u32, ptr: usize, length: u32): bool {
 export function setInsertSearched(encoding: u32, ptr: usize, key: usize, length: u32): void {
   SetValue.encoding = encoding;
   SetValue.ptr = ptr;
-  if (encoding == <u32>Encoding.IntSet) {
-    if (SetValue.isInteger) {
-      SetValue.ptr = intsetInsertSearched(ptr, SetValue.integer);
-      if (<f64>IntSet.count(SetValue.ptr) > intsetMax()) convert();
+  if (encoding == <u32>Encoding.IntSet && SetValue.isInteger) {
+    setConvertIfLarge(encoding, intsetInsertSearched(ptr, SetValue.integer));
+    return;
+  }
+  if (encoding != <u32>Encoding.HashTable) {
+    const fits = length <= PACKED_LENGTH_MAX && setCount(encoding, ptr) < PACKED_MEMBERS_MAX;
+    if (fits) {
+      if (encoding == <u32>Encoding.IntSet) packIntegers();
+      SetValue.ptr = packedSetAppend(SetValue.ptr, key, length);
       return;
     }
-    convert();
+    convertToTable();
     dictFind(SetValue.ptr, key, length);
   }
   dictInsertSearched(SetValue.ptr, newMember(key, length));
@@ -120,31 +140,57 @@ function newMember(key: usize, length: u32): usize {
   return record;
 }
 
-/** Converts the array of integers in `SetValue` to a table. */
-function convert(): void {
+/** Converts the array of integers in `SetValue` to a packed set. */
+function packIntegers(): void {
+  const old = SetValue.ptr;
+  let packed = packedSetNew();
+  for (let index: u32 = 0; index < IntSet.count(old); index++) {
+    const length = <u32>writeInt64(convertedText, IntSet.get(old, index));
+    packed = packedSetAppend(packed, convertedText, length);
+  }
+  free(old);
+  SetValue.encoding = Encoding.Listpack;
+  SetValue.ptr = packed;
+}
+
+/** Converts the set in `SetValue` to a table. It cannot use `setNext`, because the caller may be walking a set. */
+function convertToTable(): void {
   const old = SetValue.ptr;
   const d = dictNew(MEMBER_HEADER);
-  const count = IntSet.count(old);
-  for (let index: u32 = 0; index < count; index++) {
-    const length = <u32>writeInt64(convertedText, IntSet.get(old, index));
-    dictFind(d, convertedText, length);
-    dictInsertSearched(d, newMember(convertedText, length));
+  const count = setCount(SetValue.encoding, old);
+  dictReserve(d, count + 1);
+  if (SetValue.encoding == <u32>Encoding.IntSet) {
+    for (let index: u32 = 0; index < count; index++) {
+      addNewMember(d, convertedText, <u32>writeInt64(convertedText, IntSet.get(old, index)));
+    }
+  } else {
+    let text = PackedSet.texts(old);
+    for (let index: u32 = 0; index < count; index++) {
+      addNewMember(d, text, PackedSet.lengthAt(old, index));
+      text += PackedSet.lengthAt(old, index);
+    }
   }
   free(old);
   SetValue.encoding = Encoding.HashTable;
   SetValue.ptr = d;
 }
 
-/** Converts a loaded array to a table if it has more integers than an array may have. `SetValue` has the result. */
+function addNewMember(d: usize, key: usize, length: u32): void {
+  Dict.locate(d, key, length);
+  dictInsertSearched(d, newMember(key, length));
+}
+
+/** Converts an array to a table if it has more integers than an array may have. `SetValue` has the result. */
 export function setConvertIfLarge(encoding: u32, ptr: usize): void {
   SetValue.encoding = encoding;
   SetValue.ptr = ptr;
-  if (encoding == <u32>Encoding.IntSet && <f64>IntSet.count(ptr) > intsetMax()) convert();
+  if (encoding == <u32>Encoding.IntSet && <f64>IntSet.count(ptr) > intsetMax()) convertToTable();
 }
 
 /** Removes the member that was just found or picked. Returns the set's address, which may be new. */
 export function setRemoveFound(encoding: u32, ptr: usize): usize {
   if (encoding == <u32>Encoding.IntSet) return intsetRemoveFound(ptr);
+  if (encoding == <u32>Encoding.Listpack) return packedSetRemoveFound(ptr);
   free(dictRemoveFound(ptr));
   return ptr;
 }
@@ -170,6 +216,14 @@ export function setNext(encoding: u32, ptr: usize, at: u64): bool {
     Member.at = at + 1;
     return true;
   }
+  if (encoding == <u32>Encoding.Listpack) {
+    // The place has the member's number in its lower half, and the offset of its text in the upper one.
+    if (<u32>at >= PackedSet.count(ptr)) return false;
+    Member.ptr = PackedSet.texts(ptr) + <usize>(at >> 32);
+    Member.length = PackedSet.lengthAt(ptr, <u32>at);
+    Member.at = at + 1 + ((<u64>Member.length) << 32);
+    return true;
+  }
   const record = dictNext(ptr, at);
   if (record == 0) return false;
   Member.at = Dict.at;
@@ -185,6 +239,10 @@ export function setRandomMember(encoding: u32, ptr: usize): void {
   if (encoding == <u32>Encoding.IntSet) {
     IntSet.at = randomBelow(IntSet.count(ptr));
     showInteger(IntSet.get(ptr, IntSet.at));
+  } else if (encoding == <u32>Encoding.Listpack) {
+    PackedSet.found = randomBelow(PackedSet.count(ptr));
+    Member.ptr = PackedSet.textAt(ptr, PackedSet.found);
+    Member.length = PackedSet.lengthAt(ptr, PackedSet.found);
   } else showRecord(dictRandom(ptr, nextRandom64()));
 }
 
@@ -195,7 +253,7 @@ export function setRandomMember(encoding: u32, ptr: usize): void {
  * all).
  */
 export function setBytes(encoding: u32, ptr: usize, samples: u32): usize {
-  if (encoding == <u32>Encoding.IntSet) return usableSize(ptr);
+  if (encoding != <u32>Encoding.HashTable) return usableSize(ptr);
   const count = dictCount(ptr);
   let sampled: u32 = 0;
   let bytes: u64 = 0;
@@ -211,7 +269,7 @@ export function setBytes(encoding: u32, ptr: usize, samples: u32): usize {
 
 /** Frees up to `budget` elements and returns how many. A result below `budget` means that the whole value is freed. */
 export function setFreeSome(encoding: u32, ptr: usize, budget: u32): u32 {
-  if (encoding == <u32>Encoding.IntSet) {
+  if (encoding != <u32>Encoding.HashTable) {
     free(ptr);
     return 0;
   }
@@ -233,8 +291,8 @@ export function setFreeSome(encoding: u32, ptr: usize, budget: u32): u32 {
 
 /** Returns a deep copy, or 0 when memory is short. */
 export function setCopy(encoding: u32, ptr: usize): usize {
-  if (encoding == <u32>Encoding.IntSet) {
-    const bytes = IntSet.bytes(ptr);
+  if (encoding != <u32>Encoding.HashTable) {
+    const bytes = encoding == <u32>Encoding.IntSet ? IntSet.bytes(ptr) : PackedSet.bytes(ptr);
     if (!canAllocate(bytes)) return 0;
     const copy = alloc(bytes);
     memory.copy(copy, ptr, bytes);
@@ -251,8 +309,7 @@ export function setCopy(encoding: u32, ptr: usize): usize {
       setFreeSome(encoding, copy, u32.MAX_VALUE);
       return 0;
     }
-    Dict.locate(copy, record + MEMBER_HEADER, length);
-    dictInsertSearched(copy, newMember(record + MEMBER_HEADER, length));
+    addNewMember(copy, record + MEMBER_HEADER, length);
     record = dictNext(ptr, next);
   }
   return copy;
@@ -261,6 +318,7 @@ export function setCopy(encoding: u32, ptr: usize): usize {
 /** Checks the invariants, for tests. */
 export function checkSet(encoding: u32, ptr: usize): bool {
   if (encoding == <u32>Encoding.IntSet) return checkIntSet(ptr);
+  if (encoding == <u32>Encoding.Listpack) return checkPackedSet(ptr);
   return dictCount(ptr) > 0 && checkDict(ptr);
 }
 

@@ -414,6 +414,11 @@ export class Engine {
     return this.wasm.expireCycleExamined();
   }
 
+  /** Whether the last `expireCycle` has left hashes that may have expired fields. */
+  get expireCycleHasFieldsLeft(): boolean {
+    return this.wasm.expireCycleHasFieldsLeft() !== 0;
+  }
+
   /** Returns true if more keys must be evicted than one call may delete. */
   evictMore(nowMs: number): boolean {
     return this.wasm.evictMore(nowMs) === EvictionResult.Running;

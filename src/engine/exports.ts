@@ -147,6 +147,8 @@ export interface EngineExports {
   expireCycle(nowMs: number, budget: number): number;
   /** Returns how many of the keys that the last slice checked have an expiry time. */
   expireCycleExamined(): number;
+  /** Returns 1 if the last slice has left hashes that may have expired fields. */
+  expireCycleHasFieldsLeft(): number;
   /** These seven are explained in `EngineExpiry`. */
   holdExpired(untilMs: number): void;
   countHeldKeys(): number;

@@ -31,8 +31,8 @@ interface CronTask {
  * late (`src/server/cron-timer.ts`), and keys that are due meanwhile get a timer.
  *
  * Active expiry follows Redis's slow cycle (expire.c): at most 25 % of the CPU at effort 1, 43 % at effort 10, and it
- * continues only while a large share of the checked keys had expired. Unlike Redis, it does not use its time at once:
- * slices of a millisecond alternate with clients' commands.
+ * continues only while a large share of the checked keys had expired, or while hash fields are due. Unlike Redis, it
+ * does not use its time at once: slices of a millisecond alternate with clients' commands.
  */
 export class Cron {
   /** Set by DEBUG PAUSE-CRON. */
@@ -282,7 +282,9 @@ export class Cron {
     let elapsed = 0;
     do {
       const expired = node.engine.expireCycle(nowMs, expireSliceKeys);
-      isStale = expired > node.engine.expireCycleExamined * acceptable;
+      isStale =
+        expired > node.engine.expireCycleExamined * acceptable ||
+        node.engine.expireCycleHasFieldsLeft;
       elapsed = clock.monotonicMs() - started;
     } while (isStale && elapsed < Math.min(expireSliceMs, budgetMs));
     node.diagnostics.stats.expireCycleMs += elapsed;

@@ -70,6 +70,20 @@ export function dictFind(d: usize, key: usize, length: u32): usize {
   return 0;
 }
 
+/** As `dictFind`, but keeps the result of the previous search, which the running command may still need. */
+export function dictPeek(d: usize, key: usize, length: u32): usize {
+  const position = Dict.position;
+  const tag = Dict.tag;
+  const found = Dict.found;
+  const bucket = Dict.bucket;
+  const record = dictFind(d, key, length);
+  Dict.position = position;
+  Dict.tag = tag;
+  Dict.found = found;
+  Dict.bucket = bucket;
+  return record;
+}
+
 /** Replaces the record that was just found with another one of the same key. */
 export function dictReplaceFound(_d: usize, record: usize): void {
   store<usize>(Dict.found, record);

@@ -25,6 +25,8 @@ export class Dict {
   static bucket: u32 = 0;
   /** For tests: how many records were put into buckets so far, both new and moved ones. */
   static placed: u32 = 0;
+  /** For tests: how many records walks and random draws have read so far. */
+  static visited: u32 = 0;
 
   @inline static depth(d: usize): u32 {
     return load<u8>(d, 13);

@@ -1,6 +1,7 @@
 /** Picks a random record from the hash table of dict.ts. */
 
 import { BUCKET, Bucket, WIDTH } from "../../base/bucket";
+import { VERIFY } from "../../config";
 import { Dict, dictCount, SegmentCell } from "./layout";
 import { SEGMENT_BUCKETS, SEGMENT_CELLS } from "./segment";
 
@@ -39,6 +40,7 @@ export function dictRandom(d: usize, random: u64): usize {
 
 function foundAt(d: usize, index: u32, found: usize): usize {
   const record = load<usize>(found);
+  if (VERIFY) Dict.visited++;
   Dict.found = found;
   Dict.bucket = index;
   Dict.position = Dict.positionOf(d, record);

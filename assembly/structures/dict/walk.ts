@@ -4,6 +4,7 @@
  */
 
 import { BUCKET, Bucket, TAG_MASK, WIDTH } from "../../base/bucket";
+import { VERIFY } from "../../config";
 import { Dict, SegmentCell } from "./layout";
 
 /** The most records that one `dictScan` returns. Its `cells` must have space for them. */
@@ -28,6 +29,7 @@ export function dictNext(d: usize, at: u64): usize {
       const taken = Bucket.taken(bucket) & mask;
       mask = TAG_MASK;
       if (taken == 0) continue;
+      if (VERIFY) Dict.visited++;
       const first = <u32>ctz(taken);
       Dict.at = ((<u64>number) << 32) | ((index << 4) + first + 1);
       return load<usize>(bucket + 16 + ((<usize>first) << 2));
@@ -66,6 +68,7 @@ export function dictScan(d: usize, cursor: u64, cells: usize): u32 {
     let taken = Bucket.taken(bucket);
     while (taken != 0) {
       const record = load<usize>(bucket + 16 + ((<usize>ctz(taken)) << 2));
+      if (VERIFY) Dict.visited++;
       const position = Dict.positionOf(d, record);
       if (position >= from && <u64>position < next) {
         store<usize>(cells + ((<usize>found) << 2), record);

@@ -20,12 +20,20 @@ export function checkHash(encoding: u32, ptr: usize): bool {
   let soonest: i64 = NEVER;
   for (let record = dictNext(dict, 0); record != 0; record = dictNext(dict, Dict.at)) {
     if (!FieldRecord.expires(record)) continue;
+    if (encoding == <u32>Encoding.HashTable || !isIndexed(ExpiringTable.at(ptr), record))
+      return false;
     expiring++;
     soonest = min(soonest, FieldRecord.expireAt(record));
   }
-  if (encoding == <u32>Encoding.HashTable) return expiring == 0;
+  if (encoding == <u32>Encoding.HashTable) return true;
   const table = ExpiringTable.at(ptr);
   return table.expiring == expiring && table.next <= soonest;
+}
+
+function isIndexed(table: ExpiringTable, record: usize): bool {
+  const region = table.regionOf(Dict.positionOf(table.dict, record));
+  const bound = table.boundOf(region);
+  return table.earliestBound <= bound && bound <= FieldRecord.expireAt(record);
 }
 
 /** Number of names in the listpacks that were checked so far. */

@@ -316,7 +316,7 @@ function expireInTable(at: i64): void {
   else if (!had && at != 0) table.expiring++;
   CurrentHash.found = expireRecord(CurrentHash.found, at);
   dictReplaceFound(table.dict, CurrentHash.found);
-  if (at != 0) table.note(at);
+  if (at != 0) table.noteFound(at);
 }
 
 // Converting.
@@ -333,7 +333,7 @@ export function hashToTable(): void {
     addPair(dict, lp, p, expireAt);
     if (expireAt == 0) continue;
     table.expiring++;
-    table.note(expireAt);
+    table.noteFound(expireAt);
   }
   freePacked(lp, width);
   CurrentHash.ptr = expiring ? changetype<usize>(table) : dict;

@@ -7,7 +7,7 @@
  * of value has.
  */
 import { Encoding } from "../../abi";
-import { canAllocate, free, usableSize } from "../../base/memory";
+import { canAllocate, usableSize } from "../../base/memory";
 import {
   dictBytes,
   dictFind,
@@ -67,7 +67,7 @@ export function hashBytes(encoding: u32, ptr: usize, samples: u32): usize {
     examined++;
   }
   if (examined > 0) bytes *= <f64>count / <f64>examined;
-  const head = encoding == <u32>Encoding.HashTableEx ? usableSize(ptr) : 0;
+  const head = encoding == <u32>Encoding.HashTableEx ? ExpiringTable.at(ptr).bytes : 0;
   return dictBytes(dict) + head + <usize>bytes;
 }
 
@@ -82,7 +82,7 @@ export function hashFreeSome(encoding: u32, ptr: usize, budget: u32): u32 {
     const record = dictTakeAny(dict);
     if (record == 0) {
       dictFree(dict);
-      if (dict != ptr) free(ptr);
+      if (dict != ptr) ExpiringTable.at(ptr).release();
       return freed;
     }
     freeRecord(record);
@@ -99,6 +99,8 @@ export function hashCopy(encoding: u32, ptr: usize): usize {
   if (!canAllocate(bytes + (bytes >> 1))) return 0;
   const source = dictOf(encoding, ptr);
   const dict = dictNew(RECORD_FIELD);
+  const isExpiring = encoding == <u32>Encoding.HashTableEx;
+  const result = isExpiring ? changetype<usize>(ExpiringTable.of(dict)) : dict;
   let record = dictNext(source, 0);
   while (record != 0) {
     const at = Dict.at;
@@ -112,11 +114,11 @@ export function hashCopy(encoding: u32, ptr: usize): usize {
       FieldRecord.expireAt(record),
     );
     dictInsertSearched(dict, copy);
+    if (FieldRecord.expires(copy)) {
+      ExpiringTable.at(result).expiring++;
+      ExpiringTable.at(result).noteFound(FieldRecord.expireAt(copy));
+    }
     record = dictNext(source, at);
   }
-  if (encoding != <u32>Encoding.HashTableEx) return dict;
-  const table = ExpiringTable.of(dict);
-  table.expiring = ExpiringTable.at(ptr).expiring;
-  table.note(ExpiringTable.at(ptr).next);
-  return changetype<usize>(table);
+  return result;
 }

@@ -5,7 +5,7 @@ import { Arg, argc, closeReplyGap, openReplyGap, slot } from "../../base/frame";
 import { Database } from "../../keyspace/database";
 import { Entry } from "../../keyspace/entry";
 import { ExpiryHold } from "../../keyspace/expiry-hold";
-import { allVisible, findField, isVisible } from "../../keyspace/field-expiry";
+import { findField, isVisible, visibleCount } from "../../keyspace/field-expiry";
 import { currentDatabase, lookupRead, lookupWrite, rejectType } from "../../keyspace/keyspace";
 import { replyArray, replyInt, replyMap, replyNull } from "../../protocol/reply";
 import { CurrentHash, HashText } from "../../structures/hash/fields";
@@ -99,16 +99,6 @@ export function hLen(): void {
   if (e == 0) replyInt(0);
   // Redis counts expired fields until it deletes them, which is soon. Held fields stay for a day.
   else replyInt(ExpiryHold.untilMs == 0 ? CurrentHash.count() : visibleCount());
-}
-
-/** Returns the number of fields in the open hash that the current client sees. */
-export function visibleCount(): u32 {
-  if (allVisible()) return CurrentHash.count();
-  let count: u32 = 0;
-  for (let place = CurrentHash.first(); place != 0; place = CurrentHash.next(place)) {
-    if (isVisible(place)) count++;
-  }
-  return count;
 }
 
 /** HGETALL, HKEYS, HVALS. */

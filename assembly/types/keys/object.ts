@@ -1,5 +1,5 @@
 /** OBJECT, and the properties of values that it replies. Behaviour: Redis 7.0 object.c. */
-import { Encoding } from "../../abi";
+import { Encoding, ValueType } from "../../abi";
 import { Arg, now, Settings, slot } from "../../base/frame";
 import { Entry } from "../../keyspace/entry";
 import {
@@ -39,7 +39,8 @@ export function encodingName(e: usize): string {
     case Encoding.Bloom:
       return "raw";
     case Encoding.Listpack:
-      return "listpack";
+      // A packed set follows the rules of the hash table of Redis 7.0, not those of the listpack of later versions.
+      return Entry.type(e) == ValueType.Set ? "hashtable" : "listpack";
     case Encoding.Quicklist:
       return "quicklist";
     case Encoding.IntSet:

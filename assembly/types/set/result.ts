@@ -131,7 +131,7 @@ export function replyMembers(e: usize): void {
   const ptr = Entry.pointer(e);
   const count = setCount(encoding, ptr);
   if (
-    encoding == <u32>Encoding.HashTable &&
+    encoding != <u32>Encoding.IntSet &&
     <f64>count <= Settings.value(Setting.SetMaxIntsetEntries)
   ) {
     let added = SetResult.begin();

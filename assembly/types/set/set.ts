@@ -227,12 +227,13 @@ function sScan(): void {
   if (rejectType(e, ValueType.Set) || !parseScanOptions(3, false)) return;
   const set = Entry.pointer(e);
   let count: u32 = 0;
-  if (Entry.encoding(e) == <u32>Encoding.IntSet) {
+  const encoding = Entry.encoding(e);
+  if (encoding != <u32>Encoding.HashTable) {
     // All members at once, whatever COUNT is.
     replyScanCursor(0);
     const gap = openReplyGap();
-    let more = setNext(Encoding.IntSet, set, 0);
-    for (; more && !replyLost; more = setNext(Encoding.IntSet, set, Member.at)) {
+    let more = setNext(encoding, set, 0);
+    for (; more && !replyLost; more = setNext(encoding, set, Member.at)) {
       if (!ScanOptions.matches(Member.ptr, Member.length)) continue;
       replyBulk(Member.ptr, Member.length);
       count++;

@@ -27,7 +27,7 @@ const integerText: usize = memory.data(32, 16);
 
 /** Converts a small sorted set to a large one, because Redis's SORT does so. Returns false when memory is short. */
 export function prepare(e: usize): bool {
-  if (Entry.encoding(e) != Encoding.Listpack) return true;
+  if (Entry.type(e) != ValueType.SortedSet || Entry.encoding(e) != Encoding.Listpack) return true;
   const small = Entry.pointer(e);
   const big = bigOfPack(small);
   if (big == 0) return false;

@@ -43,6 +43,7 @@ export const hostCalls: readonly HostCall[] = [
     engine.exports.unshiftedCount();
     engine.expireCycle(nowMs, 1 + prng.below(1000));
     engine.expireCycleExamined;
+    engine.expireCycleHasFieldsLeft;
     const journal = engine.slots.journalOf(everySlot);
     if (journal === "flushed") throw new Error("nothing was flushed");
   },
