@@ -102,7 +102,11 @@ function faultText({ rule, reason }: RuleFault): string {
 
 /** Returns the lines of ACL LIST, which are those of an ACL file. */
 export function aclFileLines(users: Users): string[] {
-  return [...users].map(([name, user]) => `user ${name} ${describeUser(user)}`);
+  return [...users].map(([name, user]) => aclFileLine(name, user));
+}
+
+export function aclFileLine(name: string, user: User): string {
+  return `user ${name} ${describeUser(user)}`;
 }
 
 /** Returns the user of a line of redis.conf, from the words after `user`. */

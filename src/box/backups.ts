@@ -17,7 +17,7 @@ import type { CheckResult } from "../keeper/backup-proof.ts";
 import type { BackupResult, BackupSchedule } from "../keeper/backups.ts";
 import type { BoxRecord } from "../keeper/site.ts";
 import type { BoxOptions } from "./options.ts";
-import { parseSiteConfig } from "./share/config.ts";
+import { parseSiteSettings } from "./share/config.ts";
 
 const WORK_FOLDER = "backup-work";
 /**
@@ -125,7 +125,7 @@ export class BoxBackups {
   }
 
   follow({ site, shared }: BoxRecord): void {
-    const { settings } = parseSiteConfig(shared?.text ?? "");
+    const settings = parseSiteSettings(shared?.text ?? "");
     const plan = planOf(new Map([...backupDefaults(site), ...settings]));
     if (JSON.stringify(plan) === JSON.stringify(this.plan)) return;
     this.stop();

@@ -37,6 +37,12 @@ function shortHash(siteId: string, text: string): string {
   return createHmac("sha256", siteId).update(text).digest("hex").slice(0, 4);
 }
 
+function maskedWords(line: string, masked: readonly string[]): string[] {
+  const words = line.split(" ");
+  if (!masked.some((word) => line.includes(word))) return words;
+  return words.map((word) => (masked.includes(word) ? "#" : word));
+}
+
 /**
  * Returns the digests of one node's users and settings. `users` are the lines of ACL LIST, and `settings` the reply to
  * CONFIG GET.
@@ -52,7 +58,7 @@ export function digestsOf(
     (secret) => `#${createHash("sha256").update(clientsPassword(secret)).digest("hex")}`,
   );
   const rules = users
-    .map((line) => line.split(" ").map((word) => (derived.includes(word) ? "#" : word)))
+    .map((line) => maskedWords(line, derived))
     .filter(([, name]) => name !== nodesUser)
     .map((words) => [...new Set(words)].sort().join(" "));
   const digests: Record<string, string> = {

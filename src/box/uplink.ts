@@ -20,7 +20,7 @@ import type { NodeLink } from "./node-link.ts";
 import type { BoxOptions } from "./options.ts";
 import { statusSchema } from "./peers/schema.ts";
 import { uplinkWords } from "./share/box-settings.ts";
-import { parseSiteConfig } from "./share/config.ts";
+import { parseSiteSettings } from "./share/config.ts";
 
 const LINE_BYTES_MAX = 4096;
 const EARLY_LINES_MAX = 50;
@@ -78,7 +78,7 @@ export class BoxUplink {
    * process is stopped.
    */
   follow(text: string): void {
-    const words = uplinkWords(parseSiteConfig(text).settings);
+    const words = uplinkWords(parseSiteSettings(text));
     if (Bun.deepEquals(words, this.words)) return;
     this.stop();
     this.words = words;

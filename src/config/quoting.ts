@@ -34,6 +34,8 @@ export function trimLine(line: string): string {
  * follows a closing quote.
  */
 export function splitArguments(line: string): string[] | undefined {
+  // Most lines have no quotes. The loop below is slow, because it mostly runs in the interpreter.
+  if (!/["'\0\v\f]/.test(line)) return line.match(/[^ \t\r\n]+/g) ?? [];
   const words: string[] = [];
   let at = 0;
   for (;;) {

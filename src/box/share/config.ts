@@ -20,12 +20,19 @@ export interface ParsedSiteConfig {
 export function parseSiteConfig(text: string): ParsedSiteConfig {
   const parsed: ParsedSiteConfig = { settings: new Map(), users: new Map() };
   for (const line of text.split("\n")) {
-    const [directive, first = "", ...rules] = splitArguments(line) ?? [];
-    if (directive === "user") parsed.users.set(first, rules);
+    const words = splitArguments(line) ?? [];
+    const directive = words[0];
+    const first = words[1] ?? "";
+    if (directive === "user") parsed.users.set(first, words.slice(2));
     else if (directive === DELETED_USER) parsed.users.set(first, null);
     else if (directive !== undefined) parsed.settings.set(directive, first);
   }
   return parsed;
+}
+
+/** Returns only the settings, without the work of parsing the users. */
+export function parseSiteSettings(text: string): ParsedSiteConfig["settings"] {
+  return parseSiteConfig(text.replace(/^user .*\n?/gm, "")).settings;
 }
 
 /**
@@ -33,11 +40,13 @@ export function parseSiteConfig(text: string): ParsedSiteConfig {
  * and editors cannot alter them.
  */
 export function linesOf(rows: Iterable<readonly string[]>): string[] {
-  return [...rows]
-    .map((words) =>
-      words.map((word) => (/[^!-~]/.test(word) ? quote(word) : asArgument(word))).join(" "),
-    )
-    .sort();
+  return Array.from(rows, lineOf).sort();
+}
+
+function lineOf(words: readonly string[]): string {
+  // One test of all words costs a fraction of a test of each, and few lines need quotes.
+  if (!words.includes("") && !/[^!-~]|["']/.test(words.join(""))) return words.join(" ");
+  return words.map((word) => (/[^!-~]/.test(word) ? quote(word) : asArgument(word))).join(" ");
 }
 
 export function formatSiteConfig({ settings, users }: ParsedSiteConfig): string {

@@ -105,7 +105,8 @@ async function carryOut(edit: Edit | string, host: ShareHost): Promise<ShareRepl
   let endsPassword = false;
   const change: ConfigChange = (stored) => {
     const before = parseSiteConfig(stored);
-    const after = edit.next(parseSiteConfig(stored), before, stored);
+    const copy = { settings: new Map(before.settings), users: new Map(before.users) };
+    const after = edit.next(copy, before, stored);
     if (typeof after === "string") return { refusal: after };
     const problem = keyChoiceProblem(before.settings, after.settings);
     if (problem !== undefined) return { refusal: problem };
@@ -323,7 +324,7 @@ function userChanges(before: ParsedSiteConfig, after: ParsedSiteConfig, host: Sh
   return [...new Set([...after.users.keys(), ...before.users.keys()])].flatMap((name) => {
     const from = before.users.get(name);
     const to = after.users.get(name);
-    if (String(from) === String(to) || (from === null && !to)) return [];
+    if (from === to || String(from) === String(to) || (from === null && !to)) return [];
     const added = ownUsers.has(name) ? "replaces the user defined in a box's local files" : "added";
     const removed = name === "default" ? "reverts to each box's local definition" : "deleted";
     return `user ${asArgument(name)}: ${to ? (from ? "changed" : added) : removed}`;

@@ -2,7 +2,7 @@
 import { ClientFlag, Denial, DenialContext, Region } from "../../../assembly/abi.ts";
 import { Redis } from "../../../assembly/settings.ts";
 import { compileSelectors, keyPermits } from "../../acl/compile.ts";
-import type { Users } from "../../acl/files.ts";
+import { aclFileLine, type Users } from "../../acl/files.ts";
 import { AclLog, type Denied } from "../../acl/log.ts";
 import { type PackedUser, packUser, unpackUser } from "../../acl/packed-user.ts";
 import { allowsEverything } from "../../acl/selector.ts";
@@ -23,6 +23,8 @@ interface Account {
   /** The user is kept in its compact string form until it is looked up by name, for example at a login. */
   user: User | PackedUser;
   readonly permissions: PermissionsHandle;
+  /** The user's line in ACL LIST, once it has been asked for. */
+  line?: string;
 }
 
 const garbagePerUser = 4;
@@ -119,12 +121,22 @@ export class AccessControl {
     return new Map(names.map((name) => [name, userOf(this.account(name))]));
   }
 
-  /** Returns all users as logins see them, sorted by name. */
-  effectiveUsers(): Users {
-    const users = this.users();
-    if (this.secretUsers === undefined) return users;
-    for (const name of ["default", nodesUser]) users.set(name, this.user(name) as User);
-    return new Map(this.names().map((name) => [name, users.get(name) as User]));
+  /**
+   * Returns the lines of ACL LIST: all users as logins see them, sorted by name. A box asks for them after each change
+   * of a user, so the lines of the other users are kept.
+   */
+  ruleLines(): string[] {
+    return this.names().map((name) => {
+      // These two change without getting a new account.
+      if (name === "default" || this.isNodesUser(name))
+        return aclFileLine(name, this.user(name) as User);
+      const account = this.account(name);
+      if (account.line === undefined) {
+        this.garbage += garbagePerUser;
+        account.line = aclFileLine(name, userOf(account));
+      }
+      return account.line;
+    });
   }
 
   /** Returns true for the user that follows from the secret. No rule changes it. */

@@ -1,7 +1,6 @@
 /** The ACL command. */
 
 import { Redis } from "../../../assembly/settings.ts";
-import { aclFileLines } from "../../acl/files.ts";
 import type { AclLogEntry } from "../../acl/log.ts";
 import { makeRestToken } from "../../acl/rest-token.ts";
 import {
@@ -57,7 +56,7 @@ export const aclHandler: Handler<AnyNode> = container<AnyNode>({
   setuser: setUser,
   getuser: getUser,
   deluser: deleteUsers,
-  list: ({ node }) => bulks(aclFileLines(node.access.effectiveUsers())),
+  list: ({ node }) => bulks(node.access.ruleLines()),
   users: ({ node }) => bulks(node.access.names()),
   whoami: ({ client }) => (client.user === undefined ? nullValue : bulk(client.user)),
   cat: listCategory,

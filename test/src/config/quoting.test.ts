@@ -20,6 +20,13 @@ test("unbalanced quotes and text directly after a closing quote are errors", () 
   }
 });
 
+test("a line without quotes is split as it is when a quoted word follows", async () => {
+  await forAll(500, textOf(19), (text) => {
+    const line = text.replace(/["'\0]/g, "\t");
+    expect([...(splitArguments(line) ?? []), "x"]).toEqual(splitArguments(`${line} "x"`) ?? []);
+  });
+});
+
 test("quoted text is split back into the same text", async () => {
   await forAll(500, textOf(19), (text) => {
     expect(splitArguments(`x ${quote(text)} y`)).toEqual(["x", text, "y"]);

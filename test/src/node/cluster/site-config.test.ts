@@ -42,6 +42,22 @@ test("shared users outlast ACL LOAD, and get into no file of the node", () => {
   expect([node.access.names(), node.access.defaultUser.isEnabled]).toEqual([["default"], true]);
 });
 
+test("one more user makes the node compile and describe only that user", () => {
+  const { node, follow, say } = start();
+  const users = Array.from({ length: 330 }, (_, index) => [`u${index}`, "on", ">secret", "+@read"]);
+  const workOf = (count: number): number[] => {
+    const { changeCount, garbage } = node.access;
+    follow({ users: users.slice(0, count) });
+    expect(say("ACL LIST")).toStartWith(`*${count + 1}\r\n`);
+    return [node.access.changeCount - changeCount, node.access.garbage - garbage];
+  };
+  const first = workOf(1);
+  workOf(329);
+  expect(workOf(330)).toEqual(first);
+  follow({ users: [["u7", "off"]] });
+  expect(say("ACL LIST")).toContain("user u7 off ");
+});
+
 test("settings wait for the load, leave CONFIG SET alone, and fall back", () => {
   const { node, config, follow, say } = start();
   const settings = { hz: "20", "of-a-later-release": "1" };
