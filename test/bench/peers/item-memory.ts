@@ -35,6 +35,24 @@ function setCommand(index: number): string[] {
   return ["SET", `key:${digits}`, `val:${digits}`];
 }
 
+function words(count: number): string[] {
+  return Array.from({ length: count }, (_, index) => `word${index}`);
+}
+
+/** Returns the kind whose items are the elements of many small values, `size` in each. */
+function smallValues(
+  name: string,
+  size: number,
+  command: (key: string, word: string, index: number) => string[],
+): ItemKind {
+  const names = words(size);
+  return {
+    name,
+    command: (index) =>
+      command(`key:${Math.floor(index / size)}`, names[index % size] as string, index % size),
+  };
+}
+
 export const ITEM_KINDS: readonly ItemKind[] = [
   { name: "string, 16 + 16 bytes", command: setCommand },
   { name: "the same with expiry", command: (index) => [...setCommand(index), "EX", "86400"] },
@@ -56,6 +74,19 @@ export const ITEM_KINDS: readonly ItemKind[] = [
       ...["XADD", "readings", "*"],
       ...["sensor", `s${below(1000)}`, "temp", (below(400) / 10).toFixed(1)],
     ],
+  },
+  smallValues("word in a set of 5", 5, (key, word) => ["SADD", key, word]),
+  smallValues("word in a set of 30", 30, (key, word) => ["SADD", key, word]),
+  smallValues("word in a list of 30", 30, (key, word) => ["RPUSH", key, word]),
+  smallValues("word in a sorted set of 30", 30, (key, word, index) => [
+    "ZADD",
+    key,
+    String(index),
+    word,
+  ]),
+  {
+    name: "expiring field of a large hash",
+    command: (index) => ["HSETEX", "sessions", "EX", "86400", "FIELDS", "1", `id:${index}`, "1"],
   },
 ];
 
