@@ -219,6 +219,8 @@ function expireInDatabases(databaseTotal: u32, exists: (index: u32) => bool, bud
     hasFieldsLeft = index >= start;
     return;
   }
+  cycleDatabase = 0;
+  cycleSlot = 0;
 }
 
 /** Returns false when the budget is used up. */
