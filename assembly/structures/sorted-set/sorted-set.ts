@@ -39,6 +39,9 @@ import {
   sortedSetFreeSome,
 } from "./value";
 
+/** Enough for one short member. A pack grows as needed, and many sorted sets stay tiny. */
+const FIRST_PACK_BYTES: usize = 16;
+
 /**
  * A buffer for the text of an integer. The walk has its own, so that the text stays valid while other packs are read.
  */
@@ -62,7 +65,7 @@ export class CurrentSortedSet {
   /** Creates a new, empty set. */
   static create(big: bool): void {
     CurrentSortedSet.encoding = big ? <u32>Encoding.SkipList : <u32>Encoding.Listpack;
-    CurrentSortedSet.ptr = big ? newBig() : newPack(56);
+    CurrentSortedSet.ptr = big ? newBig() : newPack(FIRST_PACK_BYTES);
   }
 
   @inline static isBig(): bool {

@@ -24,3 +24,11 @@ testEngines("wrong options are refused, even for a missing key", (session) => {
   }
   expect(usage("SAMPLES", "x")).toEqual({ error: "ERR value is not an integer or out of range" });
 });
+
+testEngines("a tiny sorted set takes no more than its listpack in Redis", (session) => {
+  const listpackBytes = 34;
+  session.call("SET", "one", "1");
+  session.call("ZADD", "two", 1, "word1", 2, "word2", 3, "word3");
+  const usage = (key: string) => session.call("MEMORY", "USAGE", key) as number;
+  expect(usage("two") - usage("one")).toBeLessThanOrEqual(listpackBytes);
+});
