@@ -95,7 +95,7 @@ function replyPick(place: usize): void {
   if (withValues) CurrentHash.replyValue(place);
 }
 
-/** Makes room for this many addresses in the output region. Returns false after an error reply, when memory is short. */
+/** Reserves space for addresses in the output region. Returns false after an error reply, when memory is short. */
 function reservePlaces(count: u32): bool {
   const places = Streams.output;
   places.length = 0;
