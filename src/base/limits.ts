@@ -56,6 +56,8 @@ export const nearlyFullShare = 0.99;
 export const upNodeTimeoutMs = 5000;
 /** With that timeout, a durable site replaces a primary whose whole box has been silent for this long. */
 export const boxSilenceMs = 2500;
+/** A script keeps a node of a site from answering the other nodes for at most this long. */
+export const scriptSilenceMsMax = 250;
 /** A primary of a site that cannot write its files leaves the keeper so many node timeouts to replace it. */
 export const siteHandOverTimeouts = 2;
 /** A replica of a site that misses writes connects again if its link is silent for so long. */
@@ -67,13 +69,20 @@ export const earliestTimeMs = 1_767_225_600_000;
 /** The pause before a node tries again to set aside the keys of lost slots. It doubles after each failure. */
 export const lostKeysRetryMsMin = 2000;
 export const lostKeysRetryMsMax = 600_000;
+/** The pause before a durable node records again which of its writes are confirmed. It doubles within a term. */
+export const confirmedSaveMsMin = 1000;
+export const confirmedSaveMsMax = 300_000;
 /** A smaller change of a site's time moves no expiry times. The clocks that agree on that time may be 2 s apart. */
 export const siteStepMsMin = 5000;
-/** After a longer gap in the wall clock, what has expired is hidden for this much running time before it is deleted. */
-export const expiryGapMsMin = 86_400_000;
-export const expiryHoldMs = 86_400_000;
-/** How often that running time is saved. A restart loses at most this much of it. */
-export const expiryHoldSavePeriodMs = 600_000;
+/** After a longer gap in the wall clock, what has expired is hidden before it is deleted. A reboot takes less. */
+export const expiryGapMsMin = 300_000;
+/** For this much running time after a gap, `noeviction` keeps hidden keys. A time server has answered by then. */
+export const expiryHoldFirmMs = 600_000;
+/** Further gaps are merged with the latest one. */
+export const expiryGapsMax = 16;
+/** The pause between two saves of the running time doubles, so that even a short run counts at least by half. */
+export const expiryHoldSaveMsMin = 10_000;
+export const expiryHoldSaveMsMax = 600_000;
 /** Slots that a node gets within this time of the last ones are the same event. */
 export const slotEventsMergeMs = 60_000;
 /** While a node gets to know its cluster, a node that it finds within this time of the last one is no event. */
@@ -98,6 +107,20 @@ export const processTitleBytesMax = 4096;
 
 /** Of the machine's memory, the runtime and the host's buffers get this much before the engine gets its budget. */
 export const hostBytesKept = 32 * 1024 * 1024;
+/** A client's name, and the name and version of its library. The slow log and the ACL log keep copies. */
+export const clientNameBytesMax = 1024;
+/** Each possible database costs a few bytes, and a step in loops over all databases. */
+export const databasesMax = 1_000_000;
+/** A configuration with its included files, or an ACL file. */
+export const settingsFileBytesMax = 16 * 1024 * 1024;
+export const settingsLinesMax = 250_000;
+export const settingsLineBytesMax = 2 * 1024 * 1024;
+/** What clients may set is smaller, so that the files of CONFIG REWRITE and ACL SAVE can be read again. */
+export const settingValueBytesMax = 256 * 1024;
+export const userBytesMax = 1024 * 1024;
+export const usersBytesMax = 12 * 1024 * 1024;
+/** The part of a node's budget for the rules of all users, as text. In memory they take several times that. */
+export const usersShare = 1 / 128;
 /** The least memory with which the engine works. */
 export const engineBytesMin = 16 * 1024 * 1024;
 /** How long a primary of a site holds its writes back while it waits for an extra replica to give way. */
@@ -147,6 +170,11 @@ export const clientsShareMin = 1 / 4;
 export const clientsBytesMin = 16 * 1024 * 1024;
 /** A reply that the host builds is held this many times, until it is sent. */
 export const hostReplyCopies = 3;
+/** The part of a node's budget that the texts of loaded scripts, of cached ones, and of libraries may each take. */
+export const scriptTextShare = 1 / 64;
+/** The least that each may take on a small machine, and the most that the cache of EVAL takes on a large one. */
+export const scriptTextBytesMin = 2 * 1024 * 1024;
+export const evalTextBytesMax = 32 * 1024 * 1024;
 /** Memory that one instance of Lua may use. A script that needs more gets an error. */
 export const luaBytesMax = 512 * 1024 * 1024;
 
@@ -213,16 +241,14 @@ export const forwardedCallsFirst = 64;
 export const forwardedCallsMax = 1024;
 /** About this many bytes of one client's commands may be on their way, and as many are expected in reply. */
 export const forwardedWindowBytes = 4 * 1024 * 1024;
-/** A longer command goes over a link of the client's own. No server's limits on commands are lower. */
-export const sharedCommandBytesMax = 1024 * 1024;
 /** A client is closed when this many bytes of replies wait for it, and another comes that cannot be fetched again. */
 export const forwardedBacklogBytesMax = 64 * 1024 * 1024;
-/** A link is closed when it stands still with this many bytes of commands whose clients have left. */
-export const forwardedOrphanBytesMax = 64 * 1024 * 1024;
 /** Of the reply to KEYS, from all shards together. */
 export const spannedKeysBytesMax = 64 * 1024 * 1024;
 /** Replies to one client, and commands to one node, are collected up to this many bytes before they are sent. */
 export const forwardedBatchBytes = 16 * 1024;
+/** The first replies to a pipeline wait at most this long for those of other shards, to leave in one write. */
+export const forwardedFlushMsMax = 2;
 /** A command waits for its owner twice the node timeout and this long. */
 export const forwardPatienceMsExtra = 3000;
 /** The longest pause before a refused command is sent again. */
@@ -241,11 +267,14 @@ export const forwardServedMs = 1000;
 export const linkKeepAliveMs = 10_000;
 /** The pause before a subscription is tried again on a node that has refused the login. */
 export const feedRefusedMs = 1000;
-/** A shared link is closed when it has not been used for this long. */
-export const sharedLinkIdleMs = 60_000;
-/** Shared links of one user to one node. More than one is needed only for WAIT, which asks for this long at a time. */
-export const sharedLinksMax = 16;
-export const waitRoundMs = 100;
+/** The tunnel to one of several owners is closed when it has had no client for this long. */
+export const ownerTunnelIdleMs = 60_000;
+/** An owner accepts this many channels in one tunnel for each of its `maxclients`. A client may also need a feed. */
+export const ownerChannelsPerClient = 3;
+/** To an owner that has no tunnels, each client needs a socket. This many of them are being opened at a time. */
+export const ownerDialsMax = 4;
+/** How often the deadlines of those sockets are checked. */
+export const ownerWatchMs = 500;
 /** Subscriptions of one client that a cron compares with the owners of their slots, on average. */
 export const feedNamesPerCron = 1000;
 /** A new site, or a new cluster with a plain port, has as many databases as a single server. */

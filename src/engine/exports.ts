@@ -150,7 +150,8 @@ export interface EngineExports {
   /** Returns 1 if the last slice has left hashes that may have expired fields. */
   expireCycleHasFieldsLeft(): number;
   /** These seven are explained in `EngineExpiry`. */
-  holdExpired(untilMs: number): void;
+  holdExpired(fromMs: number, untilMs: number): void;
+  setHoldFirm(isFirm: number): void;
   countHeldKeys(): number;
   takeLatestGivenExpiry(): number;
   shiftBegin(fromMs: number, untilMs: number, stepMs: number): void;

@@ -27,6 +27,11 @@ export interface AofManifest {
    */
   readonly baseBytes?: number | undefined;
   /**
+   * The files of commands that were not empty when a server last stopped in order. Their lines end with `filled yes`,
+   * which Redis ignores. The length is not recorded, because operators may shorten such a file.
+   */
+  readonly filledNames?: readonly string[] | undefined;
+  /**
    * The incremental files, oldest first. New writes go to the last one. There is at least one once the server has
    * opened the append-only file.
    */
@@ -54,6 +59,14 @@ const lineBytesMax = 1024;
 
 export function manifestName(appendFilename: string): string {
   return `${appendFilename}.manifest`;
+}
+
+/**
+ * Returns the path of the marker file that declares the append-only files invalid. It lies outside their directory,
+ * because nothing inside can be trusted when the marker is needed.
+ */
+export function voidMarkerPath(directory: string): string {
+  return `${directory}.void`;
 }
 
 /** Parses the raw contents of a manifest file. They are first normalized with `cleanText`. */
@@ -86,6 +99,7 @@ const invalid = "Invalid AOF manifest file format";
 class ManifestParser implements AofManifest {
   base: AofFileEntry | undefined;
   baseBytes: number | undefined;
+  filledNames: string[] | undefined;
   readonly increments: AofFileEntry[] = [];
   readonly history: AofFileEntry[] = [];
 
@@ -112,6 +126,10 @@ class ManifestParser implements AofManifest {
       return invalid;
     }
     if (type[0] === "b") this.baseBytes = Number(fields.get("bytes")) || undefined;
+    if (fields.get("filled") === "yes") {
+      this.filledNames ??= [];
+      this.filledNames.push(name);
+    }
     return this.add({ name, sequence }, type[0] as string);
   }
 
@@ -136,11 +154,14 @@ class ManifestParser implements AofManifest {
   }
 }
 
-export function formatManifest({ base, baseBytes, history, increments }: AofManifest): string {
+export function formatManifest(manifest: AofManifest): string {
+  const { base, baseBytes, filledNames, history, increments } = manifest;
+  const filled = new Set(filledNames);
   const line =
     (type: string, suffix = "") =>
     ({ name, sequence }: AofFileEntry): string =>
-      `file ${needsQuotes(name) ? quote(name) : name} seq ${sequence} type ${type}${suffix}\n`;
+      `file ${needsQuotes(name) ? quote(name) : name} seq ${sequence} type ${type}${suffix}` +
+      `${filled.has(name) ? " filled yes" : ""}\n`;
   const length = baseBytes && base?.name.endsWith(".aof") ? ` bytes ${baseBytes}` : "";
   const first = base === undefined ? [] : [line("b", length)(base)];
   return [...first, ...history.map(line("h")), ...increments.map(line("i"))].join("");

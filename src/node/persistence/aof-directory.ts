@@ -21,9 +21,12 @@ import {
   nextIncrement,
   numberedFiles,
   parseManifest,
+  voidMarkerPath,
 } from "../../persistence/manifest.ts";
-import { changeText, findChange, plainPattern } from "../../persistence/position-sums.ts";
+import { findEmptiedFile, findUnlistedFile } from "../../persistence/missing-data.ts";
+import type { AsideRank } from "../../replication/given-up.ts";
 import type { AppendFile, AppendFiles } from "./append-files.ts";
+import { checkCommand } from "./check-command.ts";
 import type { SnapshotFiles, SnapshotSource } from "./files.ts";
 import { type Deletion, deletionsIn } from "./undone-deletions.ts";
 
@@ -38,7 +41,14 @@ export function hasCheckedLog(configuration: Configuration): boolean {
 
 /** Takes the writes that a node of a site rolls back. It is implemented in `src/io/files/set-aside.ts`. */
 export interface WriteKeeper {
-  keepWrites(why: string, bytes: number, commands: Iterable<Uint8Array>): void;
+  hasRoomFor(bytes: number): boolean;
+  keepWrites(why: string, bytes: number, commands: Iterable<Uint8Array>, rank: AsideRank): boolean;
+}
+
+/** The writes that a rollback gives up: those after the replication offset `from`. */
+export interface LostWrites {
+  readonly from: number;
+  readonly rank: AsideRank;
 }
 
 const lacksWrites = "The primary lacks the last writes of this node";
@@ -60,6 +70,8 @@ export class AofDirectory {
   /** The manifest as it is on disk. */
   manifest: AofManifest = emptyManifest;
   private isRead = false;
+  /** False while the files may have data that this process has never had, as after a start with `appendonly no`. */
+  mayReplace = false;
   /** True unless `read` has found a manifest that lists files, or `keepUnlisted` has renamed those in the directory. */
   private mayHaveUnlisted = true;
   /** Queue of manifest saves. The first entry is in progress, and the others wait for it. */
@@ -71,7 +83,9 @@ export class AofDirectory {
    * reload never reuses the checksum of a file that has since been truncated.
    */
   private readonly sums = new WeakMap<AofFileEntry, FileSum>();
-  private undone: { readonly deletions: Deletion[]; readonly commands: Uint8Array } | undefined;
+  private undone:
+    | { readonly deletions: Deletion[]; readonly commands: Uint8Array; readonly rank: AsideRank }
+    | undefined;
   private manifestSum = new FileSum();
   private seen: { manifest?: AofManifest; sizes: Map<string, number> } = { sizes: new Map() };
 
@@ -82,6 +96,7 @@ export class AofDirectory {
       readonly files: SnapshotFiles;
       readonly log: Logger;
       readonly aside?: WriteKeeper | undefined;
+      readonly keepUnloaded?: (() => string | undefined) | undefined;
     },
   ) {}
 
@@ -160,31 +175,49 @@ export class AofDirectory {
     const [base] = bases;
     if (base === undefined || increments.length === 0) return undefined;
     const loss = `The AOF manifest file ${this.manifestPath} is missing or lists no files`;
-    const advice = `Write a new manifest with: atoll check-aof --fix ${this.manifestPath}`;
+    const advice = `Write a new manifest with: ${checkCommand(this.configuration, "--fix")}`;
     return { lines: [`${loss}, but ${base.name} has data. ${advice}`], damaged: "aof" };
   }
 
-  /** Returns a fault if files without check markers are outdated, or differ from their checksums. */
-  findBadFiles(): StartFault | undefined {
-    if (this.isVoid) {
-      const lines = [
-        "Cannot load the append only files: they lack later writes, and have not been rewritten since.",
-        `Move ${this.path} away to load the RDB file instead, or remove ${this.voidPath} to load these files anyway.`,
-      ];
-      return { lines, damaged: "aof" };
-    }
-    for (const { name } of this.manifest.increments) {
-      const source = this.open(name);
-      const span = source && findChange(source, plainPattern);
-      source?.close();
-      if (span === undefined) continue;
-      const advice = `Restore a backup, or see the other choices with: atoll check-aof ${this.manifestPath}`;
-      return {
-        lines: [`${changeText(name, span)}, so it cannot be loaded.`, advice],
-        damaged: "aof",
-      };
-    }
-    return undefined;
+  /** Returns a fault if a listed file has been emptied, or if the manifest has lost a line. */
+  findMissingData(): StartFault | undefined {
+    const { configuration, manifest } = this;
+    const { appendFiles } = this.modules;
+    const sizeOf = (name: string): number => appendFiles.size(this.pathOf({ name }));
+    // The manifest of a checked log has a checksum, which reveals a lost line.
+    const names = hasCheckedLog(configuration) ? [] : appendFiles.list(this.path);
+    const folder = { names: typeof names === "string" ? [] : names, appendFilename: this.fileName };
+    const missing = findEmptiedFile(manifest, sizeOf) ?? findUnlistedFile(manifest, folder, sizeOf);
+    if (missing === undefined) return undefined;
+    const advice = `See the choices with: ${checkCommand(configuration)}`;
+    return { lines: [`${missing.text}.`, advice], damaged: "aof" };
+  }
+
+  /**
+   * Records in the manifest which files have commands, for `findMissingData`. A node with a checked log has a fuller
+   * record in nodes.conf. A failure only leaves the next start without this check. A run without writes adds nothing,
+   * because a cluster node recognizes restored files by their digest until it writes.
+   */
+  noteFilledFiles(hasWritten: boolean): void {
+    if (hasCheckedLog(this.configuration) || this.isSaving) return;
+    const recorded = this.manifest.filledNames ?? [];
+    const filledNames = this.entries
+      .filter((entry) => !entry.name.endsWith(".rdb") && this.usedBytes(entry) > 0)
+      .map(({ name }) => name)
+      .filter((name) => hasWritten || recorded.includes(name));
+    // An operator may have replaced the files of the running server.
+    if (!this.hasManifest(this.textOf(this.manifest))) return;
+    if (filledNames.join() !== recorded.join()) this.saveNow({ ...this.manifest, filledNames });
+  }
+
+  /** Returns a fault if the files are marked as outdated. */
+  findOutdatedFiles(): StartFault | undefined {
+    if (!this.isVoid) return undefined;
+    const lines = [
+      "Cannot load the append only files: they lack later writes, and have not been rewritten since.",
+      `Move ${this.path} away to load the RDB file instead, or remove ${this.voidPath} to load these files anyway.`,
+    ];
+    return { lines, damaged: "aof" };
   }
 
   private adopt(manifest: AofManifest, text: string): void {
@@ -273,7 +306,7 @@ export class AofDirectory {
 
   private textOf(manifest: AofManifest): string {
     return hasCheckedLog(this.configuration)
-      ? withChecksum(formatManifest(manifest), manifestComment)
+      ? withChecksum(formatManifest({ ...manifest, filledNames: undefined }), manifestComment)
       : formatManifest({ ...manifest, baseBytes: undefined });
   }
 
@@ -335,23 +368,29 @@ export class AofDirectory {
 
   /**
    * In a site, sets aside the commands of an incremental file from position `start` onward. The file is about to be
-   * truncated at `cut`. If the commands only delete, they wait in memory for `judgeDeletions`.
+   * truncated at `cut`. If the commands only delete, they wait in memory for `judgeDeletions`. Returns false if the
+   * file must stay as it is. A full synchronization then sets it aside as a whole, which needs no room.
    */
-  keepEnd(name: string, cut: number, start: number): void {
+  keepEnd(name: string, cut: number, start: number, rank: AsideRank): boolean {
     const { aside } = this.modules;
-    const source = aside && this.open(name);
-    if (aside === undefined || source === undefined) return;
+    if (aside === undefined) return true;
+    const source = this.open(name);
+    if (source === undefined) return false;
+    const bytes = source.length - start;
     const returning = shortCommands(source, cut, start);
     const lost = shortCommands(source, start, source.length);
     const deletions = returning !== undefined && lost !== undefined && deletionsIn(returning, lost);
-    if (deletions) this.undone = { deletions, commands: latin1(lost) };
+    let isKept = true;
+    if (deletions && aside.hasRoomFor(bytes))
+      this.undone = { deletions, commands: latin1(lost), rank };
     else {
       const commands = itemsOf(source, start).flatMap((item) =>
         item.kind === "commands" ? [item.bytes] : [],
       );
-      aside.keepWrites(lacksWrites, source.length - start, commands);
+      isKept = aside.keepWrites(lacksWrites, bytes, commands, rank);
     }
     source.close();
+    return isKept;
   }
 
   /** Sets aside the deletions that `keepEnd` has held back, unless they have only removed what has expired anyway. */
@@ -363,7 +402,13 @@ export class AofDirectory {
       modules.log.notice(
         "The rollback has undone only the deletion of expired data. No write is lost.",
       );
-    else modules.aside?.keepWrites(lacksWrites, undone.commands.length, [undone.commands]);
+    else
+      modules.aside?.keepWrites(
+        lacksWrites,
+        undone.commands.length,
+        [undone.commands],
+        undone.rank,
+      );
   }
 
   /** Truncates an incremental file to `length` and appends `line`. On failure, logs the reason and returns false. */
@@ -445,12 +490,12 @@ export class AofDirectory {
     return hasAll;
   }
 
-  /**
-   * Path of the marker file that declares the append-only files invalid. It lies outside their directory, because
-   * nothing inside can be trusted when the marker is needed.
-   */
   private get voidPath(): string {
-    return `${this.path}.void`;
+    return voidMarkerPath(this.path);
+  }
+
+  get hasManifestFile(): boolean {
+    return this.modules.appendFiles.exists(this.manifestPath);
   }
 
   get isVoid(): boolean {
@@ -506,6 +551,11 @@ export class AofDirectory {
     const failure = this.modules.appendFiles.makeDirectory(this.path);
     if (failure !== undefined)
       return `Can't open or create append-only dir ${this.path}: ${failure}`;
+    if (!this.mayReplace && !this.isEmpty && !hasCheckedLog(this.configuration)) {
+      const unkept = this.modules.keepUnloaded?.();
+      if (unkept !== undefined) return unkept;
+    }
+    this.mayReplace = true;
     return this.mayHaveUnlisted ? this.keepUnlisted() : undefined;
   }
 

@@ -96,6 +96,12 @@ export class AofStart {
       if (loss !== undefined) done(loss);
       return loss !== undefined;
     }
+    const missing = directory.findMissingData();
+    if (missing !== undefined) {
+      done(missing);
+      return true;
+    }
+    directory.mayReplace = true;
     node.gates.set(Gate.Loading, true);
     const startedMs = node.clock.monotonicMs();
     const finish = (outcome: AofLoadOutcome): void => {
@@ -116,8 +122,8 @@ export class AofStart {
         end(outcome.fault);
         return;
       }
-      const damage = log.markers.keepsStream ? undefined : directory.findBadFiles();
-      if (damage !== undefined) end(damage);
+      const outdated = log.markers.keepsStream ? undefined : directory.findOutdatedFiles();
+      if (outdated !== undefined) end(outdated);
       else if (node.configuration.get("cluster-enabled")) this.readMarkers(outcome, end);
       else end();
     };

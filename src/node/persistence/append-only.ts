@@ -1,11 +1,11 @@
 /** The entry point to append-only persistence, which receives the node's writes from the journal. */
-import { Frame } from "../../../assembly/abi.ts";
+import { Frame, Stat } from "../../../assembly/abi.ts";
 import { Gate, Setting } from "../../../assembly/settings.ts";
 import { aofSyncPeriodMs, cronSlackMs } from "../../base/limits.ts";
 import type { StoredFile } from "../../persistence/file-sum.ts";
 import type { BareNode } from "../bare-node.ts";
 import { timestampLine } from "./aof-base.ts";
-import { AofDirectory, type WriteKeeper } from "./aof-directory.ts";
+import { AofDirectory, type LostWrites, type WriteKeeper } from "./aof-directory.ts";
 import { AofRewriter } from "./aof-rewriter.ts";
 import { AofStart, type AofStartModules, type StartedLog } from "./aof-start.ts";
 import { AofWriter } from "./aof-writer.ts";
@@ -35,6 +35,8 @@ export type CutPoint = number | "lastPosition";
 export interface AppendOnlyModules extends AofStartModules {
   readonly snapshots: Snapshots;
   readonly aside?: WriteKeeper | undefined;
+  /** Keeps a copy of files that were never loaded, before a rewrite replaces them. Returns the reason if that fails. */
+  readonly keepUnloaded?: (() => string | undefined) | undefined;
   /** Tells replication whether snapshots for replicas are blocked now. */
   readonly blockSnapshots: (blocked: boolean) => void;
   /** Called when `fsyncedOffset` has changed: clients in WAITAOF may wait for it, here or on the primary. */
@@ -65,8 +67,12 @@ export class AppendOnly implements StartedLog {
   /** DEBUG AOF-FLUSH-SLEEP: the process sleeps this long before each write. */
   writeDelayMs = 0;
   private delayedSyncs = 0;
+  /** True once this process has appended a command. */
+  private hasWritten = false;
   /** Set if the disk has refused the void marker: the count of failed rewrites then. The next one brings a new try. */
   private voidedAtFailures: number | undefined;
+  /** While the log is off: the count of changes (`Stat.Dirty`) when its files were last written, or at the start. */
+  loggedChanges = 0;
   /** Size of the base file and of the older incremental files. */
   private olderBytes = 0;
   /**
@@ -206,6 +212,7 @@ export class AppendOnly implements StartedLog {
     if (current !== undefined) node.journal.barrier.noteWriter(current);
     if (this.writer === undefined) return;
     this.markers.append(this.writer, bytes, isStream);
+    this.hasWritten = true;
     this.space.hasNewCommands = true;
     this.rewriter.onWritten();
     if (!this.syncTimer.isPlanned) this.syncTimer.plan(this.writer);
@@ -302,6 +309,17 @@ export class AppendOnly implements StartedLog {
       return;
     directory.markVoid();
     this.voidedAtFailures = directory.isVoid ? undefined : this.rewriter.failures;
+  }
+
+  /**
+   * Called before the RDB file is saved. If it gets writes that the log has missed while it was off, a later start with
+   * `appendonly yes` must not load that log, and then overwrite the RDB file.
+   */
+  beforeRdbSave(): void {
+    const { directory, markers, node } = this;
+    if (this.isOn || node.journal.stream.isReplica || markers.keepsStream) return;
+    const hasMissedWrites = node.engine.counters.stat(Stat.Dirty) !== this.loggedChanges;
+    if (hasMissedWrites && directory.hasManifestFile && !directory.isVoid) directory.markVoid();
   }
 
   /** Elsewhere, operators may replace or delete the files of a running server on purpose, as they do with Redis. */
@@ -511,7 +529,8 @@ export class AppendOnly implements StartedLog {
     return !this.markers.keepsStream || this.writer?.syncFileStart() !== false;
   }
 
-  onRewritten(bytes: number): void {
+  onRewritten(bytes: number, changes: number): void {
+    this.loggedChanges = changes;
     this.isOutdated = this.isSuspect = false;
     this.olderBytes = bytes;
     this.baseSequence = this.directory.manifest.base?.sequence ?? 0;
@@ -553,6 +572,7 @@ export class AppendOnly implements StartedLog {
   }
 
   private switchOff(): void {
+    if (this.isCurrent) this.loggedChanges = this.node.engine.counters.stat(Stat.Dirty);
     this.isOutdated = false;
     this.rewriter.stop();
     this.closeWriter();
@@ -573,21 +593,25 @@ export class AppendOnly implements StartedLog {
 
   /**
    * Rolls back the latest writes by closing the writer and truncating the file at `after`. `done` is called once the
-   * files can be reloaded, and receives false if the file could not be truncated. The writes after the offset
-   * `lostFrom` will not come back from the primary, so a node of a site sets them aside first.
+   * files can be reloaded, and receives false if the file could not be truncated. The `lost` writes will not come back
+   * from the primary, so a node of a site sets them aside first.
    */
-  takeBack(after: CutPoint, done: (isCut: boolean) => void, lostFrom?: number): void {
+  takeBack(after: CutPoint, done: (isCut: boolean) => void, lost?: LostWrites): void {
     const { directory, positions, markers, writer } = this;
     const length = after === "lastPosition" ? positions?.markedBytes : this.stream.lengthAt(after);
     const hasLine = after !== "lastPosition" && length !== undefined;
     const line = (hasLine && positions?.lineAt(length)) || new Uint8Array();
-    const lostStart = lostFrom === undefined ? undefined : this.stream.lengthAt(lostFrom);
+    const lostStart = lost && this.stream.lengthAt(lost.from);
+    const losesWrites = lost !== undefined && lost.from < (this.stream.reach()?.quietFrom ?? 0);
     this.closeWriter();
-    if (length !== undefined && lostStart !== undefined)
-      directory.keepEnd(markers.name, length, lostStart);
+    const isKept = (cut: number): boolean =>
+      lost === undefined || lostStart === undefined
+        ? !losesWrites
+        : directory.keepEnd(markers.name, cut, lostStart, lost.rank);
     const isCut =
       writer !== undefined &&
       length !== undefined &&
+      isKept(length) &&
       directory.replaceEnd(markers.name, length, line);
     markers.isCutVerified = isCut;
     // Without the cut, the reloaded data cannot show what the deletions have removed.
@@ -637,6 +661,7 @@ export class AppendOnly implements StartedLog {
     this.markers.write(this.writer, true);
     this.writer?.syncNow();
     this.writer?.trim();
+    if (this.isCurrent) this.directory.noteFilledFiles(this.hasWritten);
     return undefined;
   }
 

@@ -9,7 +9,12 @@ import { Gate } from "../../../assembly/settings.ts";
 import { unlessRefused } from "../../base/bytes/allocation.ts";
 import { latin1 } from "../../base/bytes/bytes.ts";
 import { sha1 } from "../../base/hashes/sha1.ts";
-import { slowlogArgumentsMax } from "../../base/limits.ts";
+import {
+  evalTextBytesMax,
+  scriptTextBytesMin,
+  scriptTextShare,
+  slowlogArgumentsMax,
+} from "../../base/limits.ts";
 import { error, type ReplyValue } from "../../base/redis/reply.ts";
 import { reportedVersion } from "../../config/reported-version.ts";
 import type { Engine } from "../../engine/engine.ts";
@@ -21,7 +26,7 @@ import type { Publisher } from "../pubsub/publisher.ts";
 import { errorCodeOf } from "../stats/stats.ts";
 import { noteGarbage } from "../system.ts";
 import { ScriptRuntime } from "./runtime.ts";
-import { ScriptCache } from "./script-cache.ts";
+import { countedBytes, ScriptCache } from "./script-cache.ts";
 import { readShebang } from "./script-flags.ts";
 import { type Script, type ScriptCall, type ScriptHost, ScriptRun } from "./script-run.ts";
 
@@ -40,16 +45,21 @@ interface ScriptCallbacks {
   readonly takeEvents: () => void;
   /** Called before the first `serveOthers` of a script, and with false after the script. */
   readonly setSuspended: (client: Client, isSuspended: boolean) => void;
-  readonly serveOthers: (client: Client) => void;
+  readonly serveOthers: (client: Client, servesClients: boolean) => void;
+  /** Returns after how long a script must let other nodes be served, if that is before `busy-reply-threshold`. */
+  readonly silenceMs: () => number;
 }
 
 export class Scripts implements ScriptHost {
   hasShortestDoubles = false;
   private runtime: ScriptRuntime | undefined;
-  private readonly cache = new ScriptCache((script, isEvicted) => {
-    if (isEvicted) this.node.diagnostics.stats.evictedScripts++;
-    this.onForgotten(script);
-  });
+  private readonly cache = new ScriptCache(
+    (script, isEvicted) => {
+      if (isEvicted) this.node.diagnostics.stats.evictedScripts++;
+      this.onForgotten(script);
+    },
+    () => Math.min(this.textBytesMax, evalTextBytesMax),
+  );
   private bytes = 0;
   private module: WebAssembly.Module | undefined;
   current: ScriptRun | undefined;
@@ -82,6 +92,14 @@ export class Scripts implements ScriptHost {
 
   get unusedBytes(): number {
     return this.node.diagnostics.memoryWatch.budgetBytes - this.engine.usedMemory;
+  }
+
+  /** The limit on the texts of loaded scripts, and separately on those of cached scripts and of libraries. */
+  get textBytesMax(): number {
+    return Math.max(
+      Math.floor(this.node.diagnostics.memoryWatch.budgetBytes * scriptTextShare),
+      scriptTextBytesMin,
+    );
   }
 
   luaModule(): WebAssembly.Module {
@@ -137,6 +155,12 @@ export class Scripts implements ScriptHost {
   flush(): void {
     this.renewRuntime();
     this.cache.clear();
+  }
+
+  /** Returns whether SCRIPT LOAD may keep this script beside the others. */
+  hasRoomToLoad(text: string): boolean {
+    if (this.cache.findText(text)?.isLoaded === true) return true;
+    return this.cache.loadedBytes + countedBytes(text) <= this.textBytesMax;
   }
 
   /**
@@ -240,6 +264,8 @@ export class Scripts implements ScriptHost {
     run.setCalled(script.name, script.flags, false);
     const reply = this.call(runtime, run, script.reference as number);
     if (runtime.isWorn) this.renewRuntime();
+    // Only a long script can exceed the limit of the cache on its own.
+    if (script.text.length > scriptTextBytesMin) this.cache.trim();
     return reply;
   }
 
@@ -331,14 +357,18 @@ export class Scripts implements ScriptHost {
     node.system.garbage?.add(garbagePerMs * periodMs);
     node.system.garbage?.collectIfDue();
     const limitMs = node.configuration.get("busy-reply-threshold");
-    if (limitMs === 0 || elapsedMs < limitMs) return undefined;
+    if (limitMs === 0 || elapsedMs < Math.min(limitMs, this.callbacks.silenceMs()))
+      return undefined;
     const way = run.isFunction ? "FUNCTION KILL" : "SCRIPT KILL";
     node.engine.scripts.showCaller();
-    if (!run.isBusy) {
+    if (!run.servesClients && elapsedMs >= limitMs) {
+      run.servesClients = true;
       node.log.warning(
         `Slow script detected: still in execution after ${Math.floor(elapsedMs)} milliseconds. ` +
           `You can try killing the script using the ${way} command. Script name is: ${run.name}.`,
       );
+    }
+    if (!run.isBusy) {
       run.isBusy = true;
       // Input of other clients will take the place of the arguments.
       run.argumentCount = node.engine.arguments.count;
@@ -351,7 +381,7 @@ export class Scripts implements ScriptHost {
     // Messages wait for the end of the turn, and this one may have none.
     this.takeEvents();
     this.publisher.flush();
-    this.callbacks.serveOthers(run.client);
+    this.callbacks.serveOthers(run.client, run.servesClients);
     if (!run.isKilled) return undefined;
     node.log.warning("Lua script killed by user with SCRIPT KILL.");
     return "Script killed by user with SCRIPT KILL...";

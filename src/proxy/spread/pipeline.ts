@@ -1,6 +1,7 @@
 /** Keeps one client's forwarded commands and their replies in order, and retries commands that a node has refused. */
 import { assert } from "../../base/assert.ts";
 import { backOff } from "../../base/backoff.ts";
+import { ByteSink } from "../../base/bytes/byte-sink.ts";
 import {
   forwardedBacklogBytesMax,
   forwardedBatchBytes,
@@ -12,17 +13,22 @@ import {
   repliesAheadBytesMax,
 } from "../../base/limits.ts";
 import type { NodeModules } from "../../node/modules.ts";
+import type { Profile } from "../owners/connection.ts";
+import type { Shards } from "../owners/shards.ts";
 import { type Call, CallState, errorBytes, refusalIn, tooLong, undoOvertaking } from "./call.ts";
-import type { ClientLinks } from "./client-links.ts";
-import type { Caller, OwnerLink } from "./owner-link.ts";
+import type { CallPool } from "./call-pool.ts";
+import type { Caller, ReportingLink } from "./caller.ts";
+import { ClientLinks } from "./client-links.ts";
+import type { LinkModules, OwnerLink } from "./owner-link.ts";
+import { type Backlog, Pacing } from "./pacing.ts";
 import { beingMoved, Patience } from "./patience.ts";
-import type { Shards } from "./shards.ts";
+
+const shortRepliesBytesMax = 2048;
 
 /** The interface through which a pipeline calls its client. */
 export interface PipelineClient {
   /** Number of reply bytes that the client has not read yet. */
   readonly unreadBytes: number;
-  readonly hasInputEnded: boolean;
   /** Number of reply bytes that the client can still accept. See `Caller.replyRoom`. */
   readonly replyRoom: number;
   /** Maximum size of a single reply to this client. */
@@ -33,6 +39,9 @@ export interface PipelineClient {
    */
   reserve(bytes: number): boolean;
   output(bytes: Uint8Array, start: number, end: number): void;
+  /** Returns true if the next reply may be passed to `output` in pieces. `endPieces` then follows the last one. */
+  beginPieces(): boolean;
+  endPieces(): void;
   /** Called after replies, when there may be room for more calls. */
   proceed(): void;
   /** Called when an owner has refused the client's login. */
@@ -48,13 +57,15 @@ export interface PipelineClient {
  * When a node refuses a call, no further calls are sent until all calls in flight have returned. Those that have not
  * run are then resent one at a time. So commands on the same key are never reordered, and no write runs twice.
  *
+ * A long reply goes to the client in pieces, as fast as the client reads.
+ *
  * Invariants:
  * - Only the oldest outstanding call may deliver its reply to the client (`shift`).
  * - A call is in flight on at most one link, which reports its outcome exactly once (`send`, `takeBack`).
  * - A write is resent only if it has certainly not run, because it was refused or never sent. If its outcome is
  *   unknown, any reply could be wrong, so the client is disconnected after the earlier replies (`abandon`).
  */
-export class Pipeline implements Caller {
+export class Pipeline implements Caller, Backlog {
   /** Size of the replies that are buffered until earlier calls have been answered. */
   heldBytes = 0;
   /** Number of bytes received so far of long replies that are still incomplete. */
@@ -76,34 +87,49 @@ export class Pipeline implements Caller {
   private isSleeping = false;
   private ownPatience: Patience | undefined;
   private lastWrite: Call | undefined;
-  /**
-   * Number of calls in flight that no read may overtake. `hasBypassed` is true if a read in flight may be on a bypass
-   * link (see `SharedLink`).
-   */
-  private fixedCount = 0;
-  private hasBypassed = false;
+  /** The call whose reply the client has got in part. */
+  private inPieces: Call | undefined;
+  private shortReplies: ByteSink | undefined;
+  /** `Call.batch` of the last call whose reply has left. */
+  private answeredBatch = 0;
+  private readonly pool: CallPool;
+  private readonly pacing = new Pacing(this);
+  readonly links: ClientLinks;
+  private readonly node: Pick<NodeModules, "clock" | "system">;
+  private readonly shards: Shards;
 
   constructor(
-    private readonly node: Pick<NodeModules, "clock" | "system">,
-    private readonly shards: Shards,
-    private readonly links: ClientLinks,
+    modules: LinkModules & { node: Pipeline["node"]; shards: Shards; calls: CallPool },
     private readonly client: PipelineClient,
-  ) {}
+    remoteAddress: string,
+    profile: Profile,
+  ) {
+    this.node = modules.node;
+    this.shards = modules.shards;
+    this.pool = modules.calls;
+    this.links = new ClientLinks(modules, this, remoteAddress, profile);
+  }
+
+  get oldest(): Call | undefined {
+    return this.calls[this.head];
+  }
+
+  get unreadBytes(): number {
+    return this.client.unreadBytes;
+  }
 
   get isEmpty(): boolean {
     return this.head === this.calls.length;
   }
 
-  get hasLeft(): boolean {
-    return this.isClosed || this.client.hasInputEnded;
-  }
-
-  get loginMs(): number {
-    return this.links.loginMs;
+  /** True if the client has got replies to only some of the commands that it sent together. */
+  get isWithinBatch(): boolean {
+    if (this.inPieces !== undefined || this.isRecovering) return false;
+    return this.answeredBatch !== 0 && this.oldest?.batch === this.answeredBatch;
   }
 
   get replyRoom(): number {
-    return this.isClosed && this.fixedCount === 0 ? 0 : this.client.replyRoom;
+    return this.client.replyRoom;
   }
 
   get hasRoom(): boolean {
@@ -135,8 +161,7 @@ export class Pipeline implements Caller {
     const link = this.isRecovering ? undefined : this.route(call);
     const { version } = this.shards;
     // Order is guaranteed only within one link. After a routing change, this call could overtake calls on the old link.
-    const keepsOrder = version === this.version && (call.mayBypass || !this.hasBypassed);
-    if (link !== undefined && (this.sentCount === 0 || keepsOrder)) {
+    if (link !== undefined && (this.sentCount === 0 || version === this.version)) {
       this.version = version;
       this.send(call, link);
     } else this.recoverSoon();
@@ -173,7 +198,7 @@ export class Pipeline implements Caller {
 
   private route(call: Call): OwnerLink | undefined {
     const id = call.redirect?.id ?? this.shards.ownerOf(call.slot);
-    return id === null ? undefined : this.links.to(id, call.isPrivate);
+    return id === null ? undefined : this.links.to(id);
   }
 
   private send(call: Call, link: OwnerLink): void {
@@ -182,24 +207,24 @@ export class Pipeline implements Caller {
     this.lastLink = link;
     call.state = CallState.Sent;
     this.sentCount++;
-    if (!call.mayBypass) this.fixedCount++;
-    link.send(call, this);
+    if (link.loss === undefined) link.send(call);
+    else this.node.system.soon(() => this.onUnopened(call, link));
+  }
+
+  /** The link has ended while it was being opened. */
+  private onUnopened(call: Call, link: OwnerLink): void {
+    if (link.denial === undefined) this.onLost(call, link, false);
+    else this.onDenied(call, link, link.denial);
+    this.settle();
   }
 
   private takeBack(call: Call): void {
     assert(call.state === CallState.Sent && this.sentCount > 0, "a link reports each call once");
     this.noteArrived(call, 0);
-    if (--this.sentCount === 0) this.hasBypassed = false;
-    if (!call.mayBypass) this.fixedCount--;
+    this.sentCount--;
   }
 
   // Callbacks from the links (the `Caller` interface).
-
-  allowsBypass(): boolean {
-    if (this.isClosed || this.fixedCount > 0) return false;
-    this.hasBypassed = true;
-    return true;
-  }
 
   admits(call: Call, bytes: number): boolean {
     const isLong = bytes > forwardedBatchBytes;
@@ -218,7 +243,7 @@ export class Pipeline implements Caller {
     if (this.isClosed || bytes > (call.replyBytesMax ?? this.client.replyBytesMax)) return false;
     // Short replies are always accepted, because the limit on outstanding calls (`window`) bounds their total size.
     if (bytes <= forwardedBatchBytes) return true;
-    const isFirst = call === this.calls[this.head];
+    const isFirst = call === this.oldest;
     const backlog = this.client.unreadBytes + (isFirst ? 0 : this.heldBytes + bytes);
     // A read can be repeated when the client has caught up, unless a later write may have changed its result.
     const isRepeatable = call.slot >= 0 && this.lastWrite === undefined;
@@ -226,6 +251,29 @@ export class Pipeline implements Caller {
     // No write may start while the rest of this reply is skipped.
     this.isRecovering = true;
     return false;
+  }
+
+  beginPieces(call: Call): boolean {
+    const isNext = call === this.oldest && call.collect === undefined;
+    if (!isNext || !this.client.beginPieces()) return false;
+    this.noteArrived(call, 0);
+    this.inPieces = call;
+    return true;
+  }
+
+  onPiece(bytes: Uint8Array, start: number, end: number): void {
+    this.client.output(bytes, start, end);
+  }
+
+  onLastPiece(call: Call, link: ReportingLink, replyBytes: number): void {
+    this.inPieces = undefined;
+    this.takeBack(call);
+    if (this.isClosed) return;
+    this.fitWindow(replyBytes);
+    if (call.writes) link.writes = "unconfirmed";
+    this.shift(call);
+    this.client.endPieces();
+    this.deliver();
   }
 
   /**
@@ -248,7 +296,7 @@ export class Pipeline implements Caller {
     else this.repeat(call);
   }
 
-  onReply(call: Call, link: OwnerLink, bytes: Uint8Array, start: number, end: number): void {
+  onReply(call: Call, link: ReportingLink, bytes: Uint8Array, start: number, end: number): void {
     const length = end - start;
     if (!this.admits(call, length)) {
       this.onSkipped(call, length);
@@ -256,17 +304,17 @@ export class Pipeline implements Caller {
     }
     this.takeBack(call);
     this.fitWindow(length);
-    if (call.writes) this.links.noteWrite(link);
-    if (call !== this.calls[this.head] || call.collect !== undefined) {
-      this.answer(call, bytes.slice(start, end));
-      return;
+    if (call.writes) link.writes = "unconfirmed";
+    if (call.collect !== undefined) this.answer(call, bytes.slice(start, end));
+    else if (call !== this.oldest) this.hold(call, bytes, start, end);
+    else {
+      this.shift(call);
+      this.client.output(bytes, start, end);
+      if (this.heldBytes > 0) this.deliver();
     }
-    this.shift(call);
-    this.client.output(bytes, start, end);
-    if (this.heldBytes > 0) this.deliver();
   }
 
-  onRefused(call: Call, link: OwnerLink, text: string): void {
+  onRefused(call: Call, link: ReportingLink, text: string): void {
     this.takeBack(call);
     // The owner had no memory to queue the script. Retry without the transaction, since the script may then run, and
     // may free memory.
@@ -283,7 +331,7 @@ export class Pipeline implements Caller {
     }
     // Redis 7.0 closes the connection after this error. Close it now, or the outcome of the next write on it would be
     // unknown.
-    if (call.isPrivate && text.startsWith("UNBLOCKED")) link.close(text);
+    if (call.renew !== undefined && text.startsWith("UNBLOCKED")) link.close(text);
     const { kind, address } = refusal;
     const id = address === undefined ? undefined : this.shards.find(address, link.ownerId);
     call.redirect = id === undefined ? undefined : { id, asks: kind === "ASK" };
@@ -294,40 +342,37 @@ export class Pipeline implements Caller {
     );
   }
 
-  onDenied(call: Call, link: OwnerLink, text: string): void {
+  onDenied(call: Call, link: ReportingLink, text: string): void {
     this.takeBack(call);
     this.failDenied(call, link, text);
   }
 
-  private failDenied(call: Call, link: OwnerLink, text: string): void {
+  private failDenied(call: Call, link: ReportingLink, text: string): void {
     const address = this.shards.addressOf(link.ownerId);
     const name = address === undefined ? link.ownerId : `${address.host}:${address.port}`;
     this.fail(call, `ERR The node ${name} refuses this client: ${text}`);
     this.client.onDenied();
   }
 
-  onLost(call: Call, link: OwnerLink, wasSent: boolean): void {
+  onLost(call: Call, link: ReportingLink, wasSent: boolean): void {
     this.takeBack(call);
     call.redirect = undefined;
-    call.isRecalled = link.isRecalled && !wasSent;
     if (wasSent && call.renew === undefined) call.losses++;
     // A write that was sent may have run. A read that repeatedly loses its link may itself be causing the
     // disconnections.
     if ((wasSent && call.writes) || call.losses >= forwardLossesMax) this.abandon(call);
-    else if (link.isRecalled && call.writes && this.hasLeft) this.abandon(call);
+    else if (call === this.inPieces) this.abandon(call);
     else if (call.slot < 0)
       this.failUnreached(call, `ERR The connection to the node was lost: ${link.loss}`);
-    // Resend a withdrawn call without a deadline, because a pause may last longer than the retry timeout for a failed
-    // owner.
-    else if (link.isRecalled) this.repeat(call);
     else this.retry(call, link, link.loss ?? "");
   }
 
-  settle(): void {
+  settle(link?: ReportingLink): void {
     if (this.isClosed) return;
     this.deliver();
     if (this.isRecovering && this.sentCount === 0 && !this.isSleeping) this.recover();
     this.client.proceed();
+    this.pacing.update(link);
   }
 
   /**
@@ -342,10 +387,25 @@ export class Pipeline implements Caller {
 
   // Delivering replies.
 
-  private answer(call: Call, reply: Uint8Array): void {
+  private answer(call: Call, reply: Uint8Array, start = 0, end = reply.length): void {
     call.state = CallState.Answered;
     call.reply = reply;
-    if (!this.isClosed) this.heldBytes += reply.length;
+    call.replyStart = start;
+    call.replyEnd = end;
+    if (!this.isClosed) this.heldBytes += end - start;
+  }
+
+  /** Copies a reply that must wait for earlier ones. Short replies share a buffer, which saves an allocation each. */
+  private hold(call: Call, bytes: Uint8Array, start: number, end: number): void {
+    this.shortReplies ??= new ByteSink();
+    const { shortReplies } = this;
+    if (this.heldBytes === 0) shortReplies.length = 0;
+    const at = shortReplies.length;
+    if (at + end - start > shortRepliesBytesMax) this.answer(call, bytes.slice(start, end));
+    else {
+      shortReplies.appendPart(bytes, start, end);
+      this.answer(call, shortReplies.buffer, at, shortReplies.length);
+    }
   }
 
   private fail(call: Call, text: string): void {
@@ -359,31 +419,34 @@ export class Pipeline implements Caller {
   }
 
   private deliver(): void {
-    for (let call = this.calls[this.head]; call !== undefined; call = this.calls[this.head]) {
-      const { reply, state } = call;
+    for (let call = this.oldest; call !== undefined; call = this.oldest) {
+      const { reply, replyStart, replyEnd, state, collect } = call;
       if (state === CallState.Fatal)
         this.client.giveUp("no correct reply can be given for a forwarded command");
       if (reply === undefined) return;
-      this.heldBytes -= reply.length;
+      this.heldBytes -= replyEnd - replyStart;
       this.shift(call);
-      if (call.collect === undefined) this.client.output(reply, 0, reply.length);
-      else call.collect(reply);
+      if (collect === undefined) this.client.output(reply, replyStart, replyEnd);
+      else collect(reply);
     }
   }
 
   private shift(call: Call): void {
-    assert(call === this.calls[this.head], "replies leave in the order of the commands");
+    assert(call === this.oldest, "replies leave in the order of the commands");
     this.requestBytes -= call.end - call.start;
     if (call === this.lastWrite) this.lastWrite = undefined;
+    this.answeredBatch = call.batch;
+    this.pool.give(call);
     if (++this.head < this.calls.length && this.head < forwardedCallsFirst) return;
-    this.calls = this.calls.slice(this.head);
+    if (this.head < this.calls.length) this.calls = this.calls.slice(this.head);
+    else while (this.calls.length > 0) this.calls.pop();
     this.head = 0;
     if (this.calls.length === 0) this.isRecovering = this.isChecked = false;
   }
 
   // Recovering from refused calls.
 
-  private retry(call: Call, link: OwnerLink | undefined, reason: string): void {
+  private retry(call: Call, link: ReportingLink | undefined, reason: string): void {
     if (this.patience.allowsRetry(call, link, reason)) this.repeat(call);
     else this.fail(call, `CLUSTERDOWN Slot ${call.slot} is not served: ${reason}`);
   }
@@ -417,7 +480,7 @@ export class Pipeline implements Caller {
       this.heldBytes -= undoOvertaking(this.calls.slice(this.head));
       this.deliver();
     }
-    const call = this.calls[this.head];
+    const call = this.oldest;
     // If too many replies are unread, recovery resumes when the client has read them.
     if (call === undefined || this.client.unreadBytes > repliesAheadBytesMax) return;
     // The first two retries are immediate, because MOVED followed by ASK is normal for a key that has just migrated.

@@ -1,5 +1,5 @@
 import { beforeEach, expect, test } from "bun:test";
-import { readAheadBytesMax } from "../../../../src/base/limits.ts";
+import { forwardedFlushMsMax, readAheadBytesMax } from "../../../../src/base/limits.ts";
 import { bulkOf, type SlowLink, SpreadRig } from "../../../support/plain/spread-rig.ts";
 
 // The keys a, b and c are at the owners A, B and C.
@@ -82,6 +82,7 @@ test("client-output-buffer-limit bounds a reply before it is whole, and all that
   rig.admin('CONFIG SET client-output-buffer-limit "normal 60000 0 0"');
   await rig.say(client, "GET a", "GET a");
   await rig.answer("A", bulkOf(value + value));
+  await rig.pass(forwardedFlushMsMax);
   expect(client.say()).toStartWith("-ERR The reply is larger than 60000 bytes");
   client.pendingBytes = 60_000;
   await rig.answer("A", ":1\r\n");
@@ -128,12 +129,11 @@ test.each([
     await rig.say(client, line);
     for (const [id, text] of replies) await rig.answer(id, text);
     expect([reports, client.isClosed, rig.node.clients.memory.bytes]).toEqual([1, true, 0]);
-    expect(rig.ends.filter(({ isClosed }) => isClosed)).toEqual([]);
   },
 );
 
-test("half of a reply counts as the client's output", async () => {
-  await rig.say(client, "GET a");
+test("half of a reply that must wait counts as the client's output", async () => {
+  await rig.say(client, "GET b", "GET a");
   await rig.answer("A", `$900000\r\n${value}`);
   const [{ link }] = rig.node.clients;
   expect([link.pendingBytes, rig.node.clients.memory.bytes]).toEqual([
