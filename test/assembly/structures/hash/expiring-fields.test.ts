@@ -89,10 +89,10 @@ test("HRANDFIELD finds the last fields among expired ones", () => {
 test("HLEN counts held fields without reading the others again", () => {
   fill(20_000);
   letExpire(10);
-  engine.exports.holdExpired(session.nowMs);
+  engine.exports.holdExpired(0, session.nowMs);
   expect(session.call("HLEN", "h")).toBe(19_990);
   expect(recordsReadBy(() => expect(session.call("HLEN", "h")).toBe(19_990))).toBeLessThan(1000);
-  engine.exports.holdExpired(0);
+  engine.exports.holdExpired(0, 0);
   expect(sound(instance)).toBe(true);
 });
 
