@@ -204,12 +204,16 @@ export function randomKey(): void {
   const database = currentDatabase();
   // A replica cannot delete expired keys, so after 100 attempts it replies one of them, as Redis does.
   for (let tries = 0; HiddenSlots.visibleKeys(database) > 0; tries++) {
+    const countBefore = database.keys;
     const e = randomEntry(database);
     const key = Entry.keyPtr(e);
     const length = Entry.keyLength(e);
     const slot = slotOf(key, length);
     if (HiddenSlots.has(slot)) continue;
-    if (tries < 100 && lookupNoStats(database, slot, key, length) == 0) continue;
+    if (tries < 100 && lookupNoStats(database, slot, key, length) == 0) {
+      if (database.keys < countBefore) tries = 0;
+      continue;
+    }
     replyBulk(key, length);
     return;
   }

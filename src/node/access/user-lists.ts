@@ -1,5 +1,4 @@
 /** The replies to ACL LIST and ACL USERS. Tools ask for them again and again, so each is kept until a user changes. */
-import { aclFileLines } from "../../acl/files.ts";
 import { keptUserListBytesMax } from "../../base/limits.ts";
 import { bulks, encodeReply, type ReplyValue } from "../../base/redis/reply.ts";
 import type { AccessControl } from "./access.ts";
@@ -24,5 +23,5 @@ class UserList {
   }
 }
 
-export const userRules = new UserList((access) => aclFileLines(access.effectiveUsers()));
+export const userRules = new UserList((access) => access.ruleLines());
 export const userNames = new UserList((access) => access.names());

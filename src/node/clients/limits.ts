@@ -20,6 +20,8 @@ import type { ClientRegistry } from "./registry.ts";
 const limitBytesMin = 128 * 1024;
 /** Replies are refused at the clients' share. Short ones are not, so a client is closed only this far beyond it. */
 const closingFactor = 9 / 8;
+/** Many unread replies also leave garbage and gaps in the runtime's heap, so they may fill only a part of the share. */
+const wastePerByte = 1 / 4;
 
 /**
  * Closes clients that use too much memory: any client whose unsent replies exceed `client-output-buffer-limit`, and the
@@ -53,7 +55,9 @@ export class ClientLimits {
 
   /** What all clients together may still take. */
   get roomBytes(): number {
-    return Math.max(0, this.shareBytes - this.heldBytes);
+    const { bytes, textBytes } = this.clients.memory;
+    const wasteBytes = (bytes - textBytes) * wastePerByte;
+    return Math.max(0, this.shareBytes - this.heldBytes - wasteBytes);
   }
 
   /** True when clients hold half of what they may. Those with unread replies should then wait. */

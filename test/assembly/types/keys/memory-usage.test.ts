@@ -39,3 +39,11 @@ testEngines(
     }
   },
 );
+
+testEngines("a tiny sorted set takes no more than its listpack in Redis", (session) => {
+  const listpackBytes = 34;
+  session.call("SET", "one", "1");
+  session.call("ZADD", "two", 1, "word1", 2, "word2", 3, "word3");
+  const usage = (key: string) => session.call("MEMORY", "USAGE", key) as number;
+  expect(usage("two") - usage("one")).toBeLessThanOrEqual(listpackBytes);
+});
