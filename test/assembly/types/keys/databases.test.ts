@@ -1,5 +1,11 @@
 /** Commands on whole databases. The replies are those of redis-server 7.0.15. */
-import { notInteger, syntaxError, testReplies } from "../../../support/engine/transcript.ts";
+import { expect } from "bun:test";
+import {
+  notInteger,
+  syntaxError,
+  testEngines,
+  testReplies,
+} from "../../../support/engine/transcript.ts";
 
 testReplies("each database has its own keys; FLUSHDB empties one, FLUSHALL all", [
   ["RANDOMKEY", null],
@@ -16,6 +22,13 @@ testReplies("each database has its own keys; FLUSHDB empties one, FLUSHALL all",
   ["SELECT 15", "OK"],
   ["DBSIZE", 0],
 ]);
+
+testEngines("RANDOMKEY on a primary returns no expired key, however many there are", (session) => {
+  for (let index = 0; index < 3000; index++) session.call("SET", `old:${index}`, "1", "PX", "10");
+  session.call("SET", "living", "1");
+  session.nowMs += 100;
+  expect(session.call("RANDOMKEY")).toBe("living");
+});
 
 testReplies("SWAPDB changes what a client sees", [
   ["SET k zero", "OK"],
