@@ -86,7 +86,6 @@ test(
     site.boxes[2].start();
     await site.untilHealthy();
     begin("reshape");
-    console.log(await site.boxes[0].run("reshape", "--shards", "2", "--dry-run"));
     await untilAccepted(site.boxes[0], "reshape", "--shards", "1", "--yes");
     await until(async () => ownersOf(await site.untilHealthy()).length === 1, site.waitMs);
     await untilMoreReplies();
