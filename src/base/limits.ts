@@ -273,7 +273,11 @@ export const ownerTunnelIdleMs = 60_000;
 export const ownerChannelsPerClient = 3;
 /** To an owner that has no tunnels, each client needs a socket. This many of them are being opened at a time. */
 export const ownerDialsMax = 4;
-/** How often the deadlines of those sockets are checked. */
+/** A link for commands beside those of clients, such as CLIENT UNBLOCK, takes new ones for this long. */
+export const sideLinkLifeMs = 1000;
+/** A forwarded reply up to this size is accepted even when other clients hold all memory for replies. */
+export const forwardedSlackBytes = 1024 * 1024;
+/** How often the deadlines of the sockets to owners are checked. */
 export const ownerWatchMs = 500;
 /** Subscriptions of one client that a cron compares with the owners of their slots, on average. */
 export const feedNamesPerCron = 1000;

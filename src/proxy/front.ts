@@ -153,8 +153,7 @@ export class PlainFront implements Front {
     const quietSinceMs = clock.monotonicMs() - drainQuietMs;
     for (const { diversion, name, lastActiveMs } of clients) {
       if (diversion?.retire !== undefined) return true;
-      const isForwarding =
-        diversion === undefined && lastActiveMs > quietSinceMs && name.startsWith(forwarderPrefix);
+      const isForwarding = lastActiveMs > quietSinceMs && name.startsWith(forwarderPrefix);
       if (isForwarding && journal.stream.isReplica) return true;
     }
     return false;

@@ -305,7 +305,7 @@ export class AccessControl {
   }
 
   private admit(client: Client, name: string, user: User, password: string | undefined): void {
-    // A user without passwords accepts any, and each would get links of its own.
+    // A user without passwords accepts any, so the one that was given means nothing to other nodes.
     client.password = isOpen(user) ? null : password;
     this.assign(client, name, true);
   }

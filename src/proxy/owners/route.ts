@@ -27,6 +27,7 @@ export class OwnerRoute implements SocketRoute {
   private readonly sockets = new Set<SocketConnection>();
   /** The sockets whose first login has not succeeded yet. */
   private readonly dialling = new Set<SocketConnection>();
+  private loggedRefusal = "";
   private usedMs: number;
   private keptAliveMs: number;
   private isClosed = false;
@@ -91,7 +92,8 @@ export class OwnerRoute implements SocketRoute {
   private openTunnel(): OwnerTunnel {
     return new OwnerTunnel(this.node, this.myId, this.whereabouts, {
       onReady: () => this.serveWaiting(),
-      onUnsupported: () => {
+      onUnsupported: (reason) => {
+        this.logRefusal(reason);
         this.tunnel = undefined;
         this.usesSocketsUntilMs = this.node.clock.steadyMs() + tunnelProbeMs;
         this.serveWaiting();
@@ -101,6 +103,16 @@ export class OwnerRoute implements SocketRoute {
         this.failWaiting(reason);
       },
     });
+  }
+
+  private logRefusal(reason: string): void {
+    const { node, whereabouts } = this;
+    if (reason === this.loggedRefusal || whereabouts.kind === "local") return;
+    this.loggedRefusal = reason;
+    node.log.notice(
+      `Each plain client needs a connection of its own to ${whereabouts.address}, ` +
+        `which has refused a tunnel: ${reason}`,
+    );
   }
 
   // Sockets.

@@ -15,6 +15,7 @@ import type { ClientLinks } from "./client-links.ts";
 import type { OwnerLink } from "./owner-link.ts";
 import type { Pipeline } from "./pipeline.ts";
 import type { Rules } from "./rules.ts";
+import type { SideLinks } from "./side-links.ts";
 
 /** The components shared by all plain clients of a node. */
 export interface SpreadParts {
@@ -23,6 +24,7 @@ export interface SpreadParts {
   readonly owners: Owners;
   readonly rules: Rules;
   readonly calls: CallPool;
+  readonly sideLinks: SideLinks;
   /** The clients whose current command may block indefinitely, keyed by client ID. */
   readonly blocked: Map<number, Asker>;
   readonly counts: { forwarded: number; unknownFates: number };
@@ -87,12 +89,11 @@ export class Asker {
     return this.askOn(this.links.to(id), callOf(words, -1));
   }
 
-  /** Like `askOn`, but over a new link to the node that has another profile. */
+  /** Like `askOn`, but over a link of `SideLinks` with this login. The call's `isUnreached` is set likewise. */
   async askAs(profile: Profile, id: string, call: Call): Promise<Uint8Array> {
-    const link = this.links.openAside(id, profile);
-    const reply = await this.askOn(link, call);
-    this.links.release(link);
-    return reply;
+    const { kind, reply } = await this.parts.sideLinks.ask(id, profile, call);
+    call.isUnreached = kind === "unreached";
+    return new Promise((resolve) => this.client.closed || resolve(reply));
   }
 
   sleep(milliseconds: number): Promise<void> {

@@ -87,7 +87,7 @@ export function unblockAtOnce({ parts, links }: Asker, id: number, fails: boolea
   for (const { ownerId, remoteId } of target.unblockCount === 0 ? places : []) {
     const call = callOf(["CLIENT", "UNBLOCK", remoteId, fails ? "error" : "timeout"], -1);
     target.unblockCount++;
-    links.sendAside(ownerId, call, { settle: () => target.unblockCount-- });
+    void parts.sideLinks.ask(ownerId, links.profile, call).then(() => target.unblockCount--);
   }
   return places.length > 0;
 }

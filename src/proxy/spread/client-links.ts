@@ -1,7 +1,6 @@
 /** One client's links to the owners, and which of them have carried its writes. */
 import type { Profile } from "../owners/connection.ts";
-import type { Call } from "./call.ts";
-import { type Caller, nobody } from "./caller.ts";
+import type { Caller } from "./caller.ts";
 import { type LinkModules, OwnerLink } from "./owner-link.ts";
 
 export class ClientLinks {
@@ -9,8 +8,6 @@ export class ClientLinks {
   hasLostWrites = false;
   /** Keyed by the owner's ID. */
   private readonly own = new Map<string, OwnerLink>();
-  /** Links for a single command. Each is closed when its reply has come. */
-  private readonly aside = new Set<OwnerLink>();
 
   constructor(
     private readonly modules: LinkModules,
@@ -26,12 +23,12 @@ export class ClientLinks {
   }
 
   /**
-   * The IDs of the owners whose open links have carried writes. WAIT must use the same links, because a server keeps
-   * the offset to wait for per connection.
+   * The open links that have carried writes. WAIT must use the same links, because a server keeps the offset to wait
+   * for per connection.
    */
-  get written(): string[] {
+  get written(): OwnerLink[] {
     this.prune();
-    return [...this.own.keys()].filter((id) => this.own.get(id)?.writes !== "none");
+    return [...this.own.values()].filter(({ writes }) => writes !== "none");
   }
 
   /** Applies a new profile to later commands, or returns false if it is unchanged. No command may be in flight. */
@@ -55,36 +52,10 @@ export class ClientLinks {
       return known;
     }
     this.prune();
-    const link = this.open(id, this.profile, this.caller);
-    if (link !== undefined) this.own.set(id, link);
+    const link = new OwnerLink(this.modules, id, this.caller, this.profile, this.remoteAddress);
+    if (!this.modules.owners.connect(id, link)) return undefined;
+    this.own.set(id, link);
     return link;
-  }
-
-  /** Opens a further link, with another profile, for the client's next command. `release` must follow. */
-  openAside(id: string, profile: Profile, caller = this.caller): OwnerLink | undefined {
-    const link = this.open(id, profile, caller);
-    if (link !== undefined) this.aside.add(link);
-    return link;
-  }
-
-  release(link: OwnerLink | undefined): void {
-    if (link !== undefined && this.aside.delete(link)) link.close("not needed");
-  }
-
-  /** Sends a command beside the client's own ones, which may be blocked. Its reply is ignored. */
-  sendAside(id: string, call: Call, events: Partial<Pick<Caller, "onDenied" | "settle">>): void {
-    const settle = (): void => {
-      if (link?.isIdle !== true) return;
-      this.release(link);
-      events.settle?.();
-    };
-    let link: OwnerLink | undefined;
-    link = this.openAside(id, this.profile, { ...nobody, ...events, settle });
-    if (link !== undefined && link.loss === undefined) link.send(call);
-    else {
-      this.release(link);
-      events.settle?.();
-    }
   }
 
   /** Forgets the links that have ended. */
@@ -97,11 +68,6 @@ export class ClientLinks {
   }
 
   close(): void {
-    for (const link of [...this.own.values(), ...this.aside]) link.close("the client has left");
-  }
-
-  private open(id: string, profile: Profile, caller: Caller): OwnerLink | undefined {
-    const link = new OwnerLink(this.modules, id, caller, profile, this.remoteAddress);
-    return this.modules.owners.connect(id, link) ? link : undefined;
+    for (const link of this.own.values()) link.close("the client has left");
   }
 }

@@ -12,8 +12,9 @@ import { RequestSocket } from "../owners/request-socket.ts";
 import type { Shard } from "../owners/shards.ts";
 import { whyTurnedAway } from "../turning-away.ts";
 import type { Asker } from "./asker.ts";
-import { callOf, decode, errorBytes } from "./call.ts";
+import { callOf, decode } from "./call.ts";
 import type { Output } from "./output.ts";
+import type { SideOutcome } from "./side-links.ts";
 
 const kinds = ["channel", "pattern", "shardChannel"] as const;
 const subscribes = {
@@ -112,16 +113,16 @@ export class Feeds {
    * an open subscription link stays logged in when its user is changed.
    */
   checkLogin(): void {
-    const { links } = this.asker;
-    const onDenied = (_call: unknown, _link: unknown, text: string): void => {
-      if (whyTurnedAway(text) !== "wrongPassword") return;
-      const bytes = errorBytes(text);
-      this.output.addMessage(bytes, 0, bytes.length);
+    const { parts, links, client } = this.asker;
+    const onOutcome = ({ kind, reply }: SideOutcome): void => {
+      const isRevoked = kind === "denied" && whyTurnedAway(decode(reply).text) === "wrongPassword";
+      if (!isRevoked || client.closed) return;
+      this.output.addMessage(reply, 0, reply.length);
       this.output.closeAfterSending();
     };
     // HELLO is used for the check because it requires no ACL permission.
     for (const id of new Set([...this.feeds.keys(), ...this.refusedMs.keys()]))
-      links.sendAside(id, callOf(["HELLO"], -1), { onDenied });
+      void parts.sideLinks.ask(id, links.profile, callOf(["HELLO"], -1)).then(onOutcome);
   }
 
   close(): void {

@@ -46,6 +46,10 @@ export class Output implements ClientLink {
     return this.link.pendingBytes + this.events.heldBytes();
   }
 
+  get isInPieces(): boolean {
+    return this.postponed !== undefined;
+  }
+
   get postponedBytes(): number {
     return this.postponed?.length ?? 0;
   }

@@ -26,6 +26,8 @@ const asking = encodeCommand(["ASKING"]);
 export const multi: Uint8Array = encodeCommand(["MULTI"]);
 export const exec: Uint8Array = encodeCommand(["EXEC"]);
 const oneResult = "*1\r\n";
+/** The scripts that have run on the owner behind each carrier, so that a new client need not send them again. */
+const knownScripts = new WeakMap<object, WeakSet<ScriptText>>();
 
 /**
  * The link parses replies only to find where they end. The owner answers in order, so each reply belongs to the oldest
@@ -234,7 +236,7 @@ export class OwnerLink implements ConnectionUser, ReportingLink {
     let count = 0;
     for (const script of scripts) {
       this.scripts ??= new WeakSet();
-      if (this.scripts.has(script)) continue;
+      if (this.scripts.has(script) || knownScripts.get(this.carrier)?.has(script)) continue;
       this.scripts.add(script);
       this.put(encodeCommand(["SCRIPT", "LOAD", script.text]));
       count++;
@@ -310,13 +312,30 @@ export class OwnerLink implements ConnectionUser, ReportingLink {
   }
 
   /** Returns where a script's own reply begins, after the array of its transaction or the mark of its error. */
-  private unwrap({ usedGuard }: Call, bytes: Uint8Array, start: number, end: number): number {
+  private unwrap(
+    { usedGuard, scripts = [] }: Call,
+    bytes: Uint8Array,
+    start: number,
+    end: number,
+  ): number {
     let from = start;
     if (usedGuard === "transaction" && bytes[start] !== ReplyMark.Error) from += oneResult.length;
     else if (usedGuard === undefined && bytes[start] === ReplyMark.Attribute)
       from += scriptErrorMark.length;
-    if (errorIn(bytes, from, end).startsWith("NOSCRIPT")) this.scripts = undefined;
+    const error = errorIn(bytes, from, end);
+    if (error === "") this.noteKnown(scripts);
+    else if (error.startsWith("NOSCRIPT")) {
+      this.scripts = undefined;
+      knownScripts.delete(this.carrier);
+    }
     return from;
+  }
+
+  private noteKnown(scripts: readonly ScriptText[]): void {
+    for (const script of scripts) {
+      const known = knownScripts.get(this.carrier) ?? new WeakSet();
+      knownScripts.set(this.carrier, known.add(script));
+    }
   }
 
   /** Accounts for one reply. If it is the call's own, removes the call from the queue and returns true. */

@@ -7,6 +7,7 @@ import {
   forwardedBatchBytes,
   forwardedCallsFirst,
   forwardedCallsMax,
+  forwardedSlackBytes,
   forwardedWindowBytes,
   forwardLossesMax,
   forwardRetryMsMax,
@@ -35,9 +36,9 @@ export interface PipelineClient {
   readonly replyBytesMax: number;
   /**
    * Checks that the client's limits and the node's memory allow this many more reply bytes. If not, closes the client
-   * and returns false.
+   * and returns false. With `isOwed`, only its own limits count, and the node closes its largest clients if it must.
    */
-  reserve(bytes: number): boolean;
+  reserve(bytes: number, isOwed?: boolean): boolean;
   output(bytes: Uint8Array, start: number, end: number): void;
   /** Returns true if the next reply may be passed to `output` in pieces. `endPieces` then follows the last one. */
   beginPieces(): boolean;
@@ -228,8 +229,11 @@ export class Pipeline implements Caller, Backlog {
 
   admits(call: Call, bytes: number): boolean {
     const isLong = bytes > forwardedBatchBytes;
+    // The reply to a write may be the only copy of what it has removed.
+    const isOwed = call.writes || bytes <= forwardedSlackBytes;
     const isKept =
-      this.wants(call, bytes) && (!isLong || this.client.reserve(bytes - call.arrivedBytes));
+      this.wants(call, bytes) &&
+      (!isLong || this.client.reserve(bytes - call.arrivedBytes, isOwed));
     if (isLong) this.noteArrived(call, isKept ? bytes : 0);
     return isKept;
   }

@@ -69,9 +69,9 @@ export class Request {
 }
 
 /**
- * Splits a client's input into commands. Many clients share a link, so the receiving node must find exactly the same
- * command boundaries. Any command that is not in canonical RESP form, such as an inline command, is therefore
- * re-encoded.
+ * Splits a client's input into commands. The receiving node must find exactly the same command boundaries, or replies
+ * would go to the wrong commands. Any command that is not in canonical RESP form, such as an inline command, is
+ * therefore re-encoded.
  */
 export class RequestReader {
   /** True if the input has a protocol error. `rest()` then begins with the malformed command. */

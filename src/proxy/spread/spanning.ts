@@ -214,13 +214,12 @@ function knownScripts({ parts }: Asker, replies: Uint8Array[], words: Words): Ui
 }
 
 /**
- * Sends SCRIPT KILL or FUNCTION KILL to all shards. It uses new links to database 0, because a busy node refuses
- * SELECT.
+ * Sends SCRIPT KILL or FUNCTION KILL to all shards. The client's own links may need a SELECT, which a busy node
+ * refuses.
  */
 async function kill(asker: Asker, words: Words): Promise<Uint8Array> {
-  const profile = { ...asker.links.profile, database: 0, noTouch: false };
   const shards = asker.parts.shards.all();
-  const asked = shards.map(({ id }) => asker.askAs(profile, id, callOf(words, -1)));
+  const asked = shards.map(({ id }) => asker.askAs(asker.links.profile, id, callOf(words, -1)));
   const replies = await Promise.all(asked);
   const isBusy = (reply: Uint8Array): boolean => !decode(reply).text.startsWith("NOTBUSY");
   const chosen = replies.find((reply) => !isErrorBytes(reply)) ?? replies.find(isBusy);

@@ -163,7 +163,7 @@ export class SpreadClient implements PlainClient, PipelineClient, Turns {
     if (!this.isClosed) this.shared.leaving.add(this);
   }
 
-  /** Called at each cron after the end of the input. A shorter pause on an owner costs the client no write. */
+  /** Called at each cron after the end of the input. A pause between two crons costs the client no write. */
   reportLeft(): void {
     for (const link of this.links.busy) link.reportLeft();
   }
@@ -232,7 +232,8 @@ export class SpreadClient implements PlainClient, PipelineClient, Turns {
   output(bytes: Uint8Array, start: number, end: number): void {
     if (this.silence !== 0 || this.isClosed) return;
     // A wait that `finish` has ended gets no reply, because its own timeout has not passed.
-    if (this.isFinishing && this.isBlocked && isTimeoutReply(bytes.subarray(start, end))) return;
+    const mayBeTimeout = this.isFinishing && this.isBlocked && !this.out.isInPieces;
+    if (mayBeTimeout && isTimeoutReply(bytes.subarray(start, end))) return;
     this.home.client.replyBytes += end - start;
     this.out.add(bytes, start, end);
   }
@@ -248,10 +249,10 @@ export class SpreadClient implements PlainClient, PipelineClient, Turns {
     this.out.endPieces();
   }
 
-  reserve(bytes: number): boolean {
+  reserve(bytes: number, isOwed = false): boolean {
     const { limits } = this.shared.node;
     const { client } = this.home;
-    if (bytes <= limits.replyRoom(client)) return true;
+    if (bytes <= (isOwed ? limits.ownRoom(client) : limits.replyRoom(client))) return true;
     limits.closeForOutput(client);
     return false;
   }

@@ -11,6 +11,7 @@ import type { Owners } from "../owners/owners.ts";
 import { CallPool } from "./call-pool.ts";
 import { LateFlushes } from "./output.ts";
 import { Rules } from "./rules.ts";
+import { SideLinks } from "./side-links.ts";
 import { type SharedParts, SpreadClient } from "./spread-client.ts";
 
 const sweepEveryMs = 500;
@@ -26,6 +27,7 @@ export class Spread {
       shards: owners.shards,
       onEventsSet,
       calls: new CallPool(),
+      sideLinks: new SideLinks({ node, owners }),
       lateFlushes: new LateFlushes(node.system),
       rules: new Rules(node.commands),
       counts: { forwarded: 0, unknownFates: 0 },

@@ -140,7 +140,7 @@ export class Transaction {
     this.watch ??= { slot, link, redirect: call.redirect, isBroken: false };
     if (link !== this.watch.link) {
       this.watch.isBroken = true;
-      unwatchOn(link);
+      this.unwatchOn(link);
     }
     return latin1("+OK\r\n");
   }
@@ -150,8 +150,18 @@ export class Transaction {
   }
 
   unwatch(): void {
-    unwatchOn(this.watch?.link);
+    this.unwatchOn(this.watch?.link);
     this.watch = undefined;
+  }
+
+  /** Ends the watch on a link that is still open. An empty transaction does that, too, for a user without UNWATCH. */
+  private unwatchOn(link: OwnerLink | undefined): void {
+    if (link === undefined || link.loss !== undefined) return;
+    for (const name of this.asker.mayRun(["UNWATCH"]) ? ["UNWATCH"] : ["MULTI", "EXEC"]) {
+      const call = callOf([name], -1);
+      call.isIgnored = true;
+      link.send(call);
+    }
   }
 
   /** Invalidates an active WATCH, because it belongs to the client's previous user, protocol or database. */
@@ -172,12 +182,4 @@ export class Transaction {
 
 export function runsAtHome({ place }: Rule): boolean {
   return place === Place.Home || place === Place.Transaction || place === Place.Subscription;
-}
-
-/** Sends UNWATCH if the link is still open, and ignores the reply. */
-function unwatchOn(link: OwnerLink | undefined): void {
-  if (link === undefined || link.loss !== undefined) return;
-  const call = callOf(["UNWATCH"], -1);
-  call.isIgnored = true;
-  link.send(call);
 }

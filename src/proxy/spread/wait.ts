@@ -14,13 +14,18 @@ export async function wait(asker: Asker, words: readonly Uint8Array[]): Promise<
   const isAof = /^waitaof$/i.test(latin1Text(words[0] as Uint8Array));
   const command = isAof ? words.with(0, latin1(forcingWaitAof)) : words;
   const wanted = words.slice(1, -1).map((word) => Number(latin1Text(word)));
-  const { written } = links;
-  const asked = written.length > 0 ? written : parts.shards.all().map(({ id }) => id);
+  const ownerIds = parts.shards.all().map(({ id }) => id);
+  // A node that has given up its slots is asked at most once more, or it would keep the count at 0 for ever.
+  const former = links.written.filter(({ ownerId }) => !ownerIds.includes(ownerId));
+  for (const link of former) if (link.writes === "confirmed") link.writes = "none";
+  const writtenIds = links.written.map(({ ownerId }) => ownerId);
+  const asked = writtenIds.length > 0 ? writtenIds : ownerIds;
   asker.isInWait = true;
   const results = await Promise.all(
     asked.map((id) => confirmedOn(asker, links.to(id), command, wanted)),
   );
   asker.isInWait = false;
+  for (const link of former) link.writes = "none";
   const failure = results.find((result) => result instanceof Uint8Array);
   if (failure !== undefined) return failure;
   links.prune();
@@ -44,7 +49,11 @@ async function confirmedOn(
   if (link === undefined || link.loss !== undefined) return [];
   const { text, items } = decode(reply);
   // A primary that has been demoted to a replica counts as having no acknowledgements.
-  if (isErrorBytes(reply)) return /replica instances|^UNBLOCKED force/.test(text) ? [] : reply;
+  if (isErrorBytes(reply)) {
+    if (!/replica instances|^UNBLOCKED force/.test(text)) return reply;
+    link.writes = "none";
+    return [];
+  }
   const counts = items.length === 0 ? [Number(text)] : items.map((item) => Number(item.text));
   const isReached = wanted.every((count, at) => (counts[at] ?? 0) >= count);
   if (isReached && link.writes === "unconfirmed") link.writes = "confirmed";

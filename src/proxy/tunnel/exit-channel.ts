@@ -30,7 +30,6 @@ export class ExitChannel extends TunnelChannel implements ClientLink {
   readonly carrier: Client;
   readonly fileDescriptor: number;
   readonly unixSocket = false;
-  readonly isForwarded: boolean = false;
   pendingBytes = 0;
   direct: DirectClient | undefined;
   /** True if the pending output has drained, but the client has not been notified through `onDrained` yet. */
@@ -167,13 +166,12 @@ export class ExitChannel extends TunnelChannel implements ClientLink {
     const { state } = direct.client;
     // As on an ordinary socket, a client that is blocked on a key or by a pause is closed when its input ends.
     const waits = state === ClientState.Blocked || state === ClientState.Paused;
-    // The node of a forwarded client keeps the channel open for replies, and says only that the client has left.
-    if (waits && (this.isInputOver || this.isPaused || this.isForwarded)) this.closeWaiting(direct);
+    if (waits && (this.isInputOver || this.isPaused)) this.closeWaiting(direct);
     else if (this.isInputOver && state === ClientState.Ready)
       direct.client.link.closeAfterSending();
   }
 
-  private closeWaiting(direct: DirectClient): void {
+  protected closeWaiting(direct: DirectClient): void {
     if (direct.client.link.heldBytes) direct.onInputEnd();
     else if (this.pendingBytes > 0) direct.onPeerDone();
     else this.close(FrameType.End);

@@ -58,9 +58,13 @@ export abstract class TunnelExit<L extends ExitChannel> extends Wire<L> implemen
    */
   private onInput(chunk: Uint8Array): void {
     this.carrier.inputBytes += chunk.length;
-    this.carrier.lastActiveMs = this.node.clock.monotonicMs();
+    this.noteInput();
     this.accept(chunk);
     this.schedule();
+  }
+
+  protected noteInput(): void {
+    this.carrier.lastActiveMs = this.node.clock.monotonicMs();
   }
 
   protected override work(): void {

@@ -10,6 +10,7 @@ import { type Client, ClientState } from "../../node/clients/client.ts";
 import { forwarderPrefix } from "../../node/clients/plain-client.ts";
 import { DirectClient } from "../local-client.ts";
 import { turningAway } from "../turning-away.ts";
+import type { TunnelChannel } from "./channel.ts";
 import { type ChannelLogin, decodeChannelLogin } from "./channel-login.ts";
 import { TunnelExit } from "./exit.ts";
 import { ExitChannel } from "./exit-channel.ts";
@@ -29,6 +30,16 @@ export class OwnerExit extends TunnelExit<ForwardedChannel> {
   serveNow(frames: Uint8Array): void {
     this.accept(frames);
     this.workNow();
+  }
+
+  /** Pings must not count, because a former primary that stops waits until its forwarded clients are quiet. */
+  protected override noteInput(): void {}
+
+  /** The carrier keeps the time of the last activity of clients that are gone. */
+  override remove(channel: TunnelChannel): void {
+    const lastActiveMs = this.channels.get(channel.id)?.direct?.client.lastActiveMs ?? 0;
+    this.carrier.lastActiveMs = Math.max(this.carrier.lastActiveMs, lastActiveMs);
+    super.remove(channel);
   }
 
   protected onClientFrame(): string | undefined {
@@ -105,9 +116,17 @@ export class OwnerExit extends TunnelExit<ForwardedChannel> {
 }
 
 class ForwardedChannel extends ExitChannel {
-  override readonly isForwarded = true;
+  readonly isForwarded = true;
   /** Set by a Limit frame, for a client that takes only so many bytes of further replies. */
   replyRoom: number | undefined;
+
+  /** The forwarding node says this at each of its crons while it awaits replies. Only a wait at that moment counts. */
+  override onPeerDone(): void {
+    const { direct } = this;
+    const state = direct?.client.state;
+    if (direct !== undefined && (state === ClientState.Blocked || state === ClientState.Paused))
+      this.closeWaiting(direct);
+  }
 
   override send(memory: Uint8Array, offset: number, length: number): void {
     if (this.replyRoom !== undefined) this.replyRoom = Math.max(0, this.replyRoom - length);

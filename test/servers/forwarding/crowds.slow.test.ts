@@ -74,6 +74,11 @@ test.each(["{a}large", "{b}large"])(
         );
       await until(hasAll, 60_000);
       for (const small of ["a", "b", "c"]) expect(await other.call("SET", small, 1)).toBe("OK");
+      const job = "j".repeat(20_000);
+      for (let count = 0; count < 10; count++) {
+        await other.must("RPUSH", "{c}jobs", job);
+        expect(await other.call("LPOP", "{c}jobs")).toBe(job);
+      }
       for (const index of [0, 2])
         expect(peakBytes(plain.member(index).pid)).toBeLessThan(512 * MIB);
     } finally {

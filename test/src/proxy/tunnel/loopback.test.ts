@@ -71,6 +71,14 @@ test.each([false, true])("a disabled user runs nothing; it had a channel: %p", a
   expect(await rig.say(rig.open(), "EXISTS a")).toBe(":0\r\n");
 });
 
+test("a new client does not send a script again that has run on the owner", async () => {
+  const name = (await rig.say(client, `EVAL "return redis.sha1hex('return 1')" 1 a`)).slice(5, -2);
+  await rig.say(client, 'EVAL "return 1" 1 a');
+  for (let count = 0; count < 5; count++)
+    expect(await rig.say(rig.open(), `EVALSHA ${name} 1 a`)).toBe(":1\r\n");
+  expect(rig.admin("INFO commandstats")).toContain("cmdstat_script|load:calls=1,");
+});
+
 test("channels are no connections, and a plain client does not see them", async () => {
   await rig.say(client, "GET a");
   expect([rig.node.clients.connectionCount, channels().length]).toEqual([1, 1]);
