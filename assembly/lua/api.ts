@@ -29,7 +29,6 @@ export declare function lua_pcall(state: LuaState, count: i32, results: i32, han
 export declare function lua_error(state: LuaState): i32;
 export declare function lua_gethook(state: LuaState): usize;
 export declare function lua_gethookmask(state: LuaState): i32;
-export declare function lua_gethookcount(state: LuaState): i32;
 export declare function lua_sethook(state: LuaState, hook: usize, mask: i32, count: i32): i32;
 export declare function lua_settop(state: LuaState, index: i32): void;
 export declare function lua_insert(state: LuaState, index: i32): void;

@@ -28,11 +28,6 @@ const YOUNG_MAX: u32 = 32;
 const young: usize = memory.data(YOUNG_MAX * 8, 8);
 let youngCount: u32 = 0;
 
-/** Returns the bytes of all values of Lua, including garbage. */
-export function usedBytes(state: LuaState): usize {
-  return load<usize>(load<usize>(state, HEAP_OFFSET), USED_BYTES_OFFSET);
-}
-
 export function forgetYoungStrings(): void {
   youngCount = 0;
 }
