@@ -24,6 +24,11 @@ export function besideSystem(totalBytes: number): number {
   return totalBytes - Math.min(systemBytes, Math.floor(totalBytes / 4));
 }
 
+/** The inverse of `besideSystem`. */
+export function withSystem(besideBytes: number): number {
+  return besideBytes + Math.min(systemBytes, Math.floor(besideBytes / 3));
+}
+
 /** Returns the bytes that an engine may allocate in all, if `count` servers share the machine. */
 export function engineBudget(machineBytes: number, count: number): number {
   const processBytes = Math.floor((machineBytes / count) * processShare);

@@ -11,6 +11,7 @@ import {
   dataShare,
   engineBudget,
   stretchedDataShare,
+  withSystem,
 } from "../../base/memory-shares.ts";
 import type { SiteInstructions } from "../../resp/site-instructions.ts";
 import type { NodeModules } from "../modules.ts";
@@ -167,7 +168,9 @@ export class MemoryWatch {
     const { machine, configured } = this;
     const most = this.node.engine.counters.stat(Stat.MemoryMax);
     if (machine === undefined) return most;
-    return Math.min(most, Math.max(configured, budgetOf({ ...machine, shares: 1 })));
+    // A primary of release 0.5.0 leaves nothing to its operating system, and its replica must hold the same data.
+    const machineBytes = machine.source === "machine" ? withSystem(machine.bytes) : machine.bytes;
+    return Math.min(most, Math.max(configured, engineBudget(machineBytes, 1)));
   }
 
   private get configured(): number {

@@ -2,6 +2,7 @@
 import { expect, test } from "bun:test";
 import { Stat } from "../../../../assembly/abi.ts";
 import type { Logger } from "../../../../src/base/log.ts";
+import { besideSystem, engineBudget } from "../../../../src/base/memory-shares.ts";
 import type { Configuration } from "../../../../src/config/configuration.ts";
 import type { Engine } from "../../../../src/engine/engine.ts";
 import { type MemoryBound, MemoryWatch } from "../../../../src/node/stats/memory-limit.ts";
@@ -123,6 +124,18 @@ test("a replica accepts data up to the whole machine's memory, or up to a larger
   });
   expect(capacities).toEqual([416, 416, 600, 1000]);
 });
+
+test.each([256, 430, 1024])(
+  "on a machine of %i MiB, a replica accepts the data of a full primary of release 0.5.0",
+  (megabytes) => {
+    const watch = new MemoryWatch(fakeNode().node);
+    watch.setBounds(
+      { source: "machine", bytes: besideSystem(megabytes << 20), shares: 1 },
+      undefined,
+    );
+    expect(watch.capacityBytes).toBe(engineBudget(megabytes << 20, 1));
+  },
+);
 
 test("with strict overcommit, a replica accepts more than the ceiling, which a full primary has passed", () => {
   const { engine, node } = fakeNode();
