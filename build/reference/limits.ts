@@ -29,6 +29,7 @@ function nodeLimits(): Parts {
     systemMemory: bytesText(systemBytes),
     databases: count(host.databasesMax),
     settingsFile: bytesText(host.settingsFileBytesMax),
+    usersFile: bytesText(host.usersFileBytesMax),
     settingsLines: count(host.settingsLinesMax),
     settingsLine: bytesText(host.settingsLineBytesMax),
     settingValue: bytesText(host.settingValueBytesMax),

@@ -16,7 +16,8 @@ type PackedSelector = [
 ];
 
 type Fields = [
-  isEnabled: boolean,
+  /** A digit, so that a user at the limit of its size can still be disabled. */
+  isEnabled: number,
   passwords: string[] | "nopass",
   payloadFlag: NonNullable<User["payloadFlag"]> | null,
   selectors: PackedSelector[],
@@ -24,7 +25,7 @@ type Fields = [
 
 export function packUser({ isEnabled, passwords, payloadFlag, selectors }: User): PackedUser {
   const fields: Fields = [
-    isEnabled,
+    Number(isEnabled),
     passwords === "nopass" ? passwords : [...passwords],
     payloadFlag ?? null,
     selectors.map(({ allCommands, commands, keys, channels, databases }) => [
@@ -41,7 +42,7 @@ export function packUser({ isEnabled, passwords, payloadFlag, selectors }: User)
 export function unpackUser(packed: PackedUser): User {
   const [isEnabled, passwords, payloadFlag, selectors] = JSON.parse(packed) as Fields;
   return {
-    isEnabled,
+    isEnabled: isEnabled === 1,
     passwords: passwords === "nopass" ? passwords : new Set(passwords),
     ...(payloadFlag === null ? {} : { payloadFlag }),
     selectors: selectors.map(unpackSelector) as User["selectors"],

@@ -109,14 +109,18 @@ export const processTitleBytesMax = 4096;
 export const hostBytesKept = 32 * 1024 * 1024;
 /** A client's name, and the name and version of its library. The slow log and the ACL log keep copies. */
 export const clientNameBytesMax = 1024;
-/** Each possible database costs a few bytes, and a step in loops over all databases. */
-export const databasesMax = 1_000_000;
-/** A configuration with its included files, or an ACL file. */
+/** Each possible database takes this much of the engine's memory: an address and a bit. */
+export const bytesPerDatabase = 4.125;
+/** With more, the list of databases would take over half of the engine's addresses. */
+export const databasesMax = 500_000_000;
+/** A configuration with its included files, or an ACL file. Lines that define a user count only towards the last. */
 export const settingsFileBytesMax = 16 * 1024 * 1024;
 export const settingsLinesMax = 250_000;
 export const settingsLineBytesMax = 2 * 1024 * 1024;
-/** What clients may set is smaller, so that the files of CONFIG REWRITE and ACL SAVE can be read again. */
+export const usersFileBytesMax = 512 * 1024 * 1024;
+/** What clients may set is smaller, so that the file of CONFIG REWRITE can be read again. */
 export const settingValueBytesMax = 256 * 1024;
+/** What ACL SETUSER accepts for one user, and for all. */
 export const userBytesMax = 1024 * 1024;
 export const usersBytesMax = 12 * 1024 * 1024;
 /** The part of a node's budget for the rules of all users, as text. In memory they take several times that. */

@@ -1,5 +1,6 @@
 /** Says how many databases a server starts with, and whether that is too many. */
-import { databasesMax } from "../base/limits.ts";
+import { bytesPerDatabase, databasesMax } from "../base/limits.ts";
+import { dataCeiling } from "../base/memory-shares.ts";
 import type { Configuration } from "./configuration.ts";
 
 /**
@@ -12,9 +13,14 @@ export function databaseCount(configuration: Configuration): number {
   return isShared ? clusterDatabases : configuration.get("databases");
 }
 
-/** The directives accept any number that Redis accepts, so that their errors stay the same. */
-export function databaseProblems(configuration: Configuration): string[] {
+/**
+ * The directives accept any number that Redis accepts, so that their errors stay the same. Only a number that leaves no
+ * memory for data is refused, so a server that has worked with release 0.5.0 still starts.
+ */
+export function databaseProblems(configuration: Configuration, machineBytes: number): string[] {
   const count = databaseCount(configuration);
-  if (count <= databasesMax) return [];
-  return [`${count} databases would take too much memory. Set at most ${databasesMax}.`];
+  const dataBytes = Math.max(configuration.get("maxmemory"), dataCeiling(machineBytes, 1));
+  const countMax = Math.min(databasesMax, Math.floor(dataBytes / bytesPerDatabase));
+  if (count <= countMax) return [];
+  return [`${count} databases would take too much memory. Set far fewer than ${countMax}.`];
 }

@@ -1,7 +1,6 @@
 /** Loads the configuration at the start: redis.conf with its included files, standard input and the command line. */
 
 import { untilZero } from "../base/bytes/bytes.ts";
-import { settingsFileBytesMax } from "../base/limits.ts";
 import { trimEnd } from "../base/text/characters.ts";
 import { cleanText } from "../base/text/saved-text.ts";
 import { lineAdvice, pathAdvice, placeText, redacted, redactedError, slipAt } from "./advice.ts";
@@ -11,6 +10,7 @@ import { findDirective } from "./directives.ts";
 import type { ConfigError, LoadFailure, Origin, Place } from "./errors.ts";
 import { loadModule } from "./load-module.ts";
 import { splitArguments, trimLine } from "./quoting.ts";
+import { SettingsSize } from "./settings-size.ts";
 
 /** Directives of older versions of Redis. They have no effect, but must have exactly one argument. */
 const removedDirectives: ReadonlySet<string> = new Set([
@@ -39,11 +39,6 @@ interface Source {
   readonly text: string;
 }
 
-/** How much of the configuration has been read from files so far. */
-interface ReadTotal {
-  bytes: number;
-}
-
 /**
  * Loads the configuration at the start: the file, then standard input, then the command line. Later lines replace
  * earlier ones. Returns undefined on success; after a failure the configuration must not be used.
@@ -52,7 +47,7 @@ export function loadConfiguration(
   configuration: Configuration,
   { path, standardInput, options }: LoadSources,
 ): LoadFailure | undefined {
-  const total: ReadTotal = { bytes: 0 };
+  const total = new SettingsSize();
   const sources = path === undefined ? [] : readFiles(configuration, path, true, total);
   if (!Array.isArray(sources)) return sources;
   if (standardInput !== undefined) {
@@ -70,16 +65,16 @@ function readFiles(
   { environment }: Configuration,
   pattern: string,
   isRequired: boolean,
-  total: ReadTotal,
+  total: SettingsSize,
 ): Source[] | LoadFailure {
   const isPattern = /[*?[]/.test(pattern);
   const matches = isPattern ? environment.expandPattern(pattern) : [];
   const sources: Source[] = [];
   for (const path of matches.length > 0 ? matches : [pattern]) {
     const file = environment.readFile(path);
-    if (file.ok) total.bytes += file.value.length;
-    if (total.bytes > settingsFileBytesMax) {
-      const reason = `the configuration and its included files are larger than ${settingsFileBytesMax} bytes`;
+    if (file.ok) total.add(`${file.value}\n`);
+    if (total.exceededBytes !== undefined) {
+      const reason = `the configuration and its included files are larger than ${total.exceededBytes} bytes`;
       return { code: "unreadable", path, reason };
     }
     if (file.ok) sources.push({ origin: "file", name: path, text: cleanText(file.value) });
@@ -101,7 +96,7 @@ class Loader {
   constructor(
     private readonly configuration: Configuration,
     private readonly mainPath: string | undefined,
-    private readonly total: ReadTotal,
+    private readonly total: SettingsSize,
   ) {}
 
   run(sources: readonly Source[]): LoadFailure | undefined {

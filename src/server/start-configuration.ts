@@ -15,6 +15,7 @@ import { absolutePath, isInDeletedDirectory, workingDirectory } from "../io/file
 import { readSettingsText } from "../io/files/settings-text.ts";
 import { isDaemon, receiveInput, type StartInput } from "../io/process/daemon.ts";
 import { type LogSystem, loadLogSystem } from "../io/process/log-system.ts";
+import { memoryBound } from "../io/process/machine-memory.ts";
 import { logWriter } from "../io/process/process.ts";
 import { systemErrorText } from "../io/system-error.ts";
 
@@ -65,7 +66,10 @@ export function loadStart(
   });
   remembering.end();
   if (failure !== undefined) return refuse(failure);
-  const problems = [...startProblems(configuration), ...databaseProblems(configuration)];
+  const problems = [
+    ...startProblems(configuration),
+    ...databaseProblems(configuration, memoryBound().bytes),
+  ];
   if (configuration.get("save").length > 0 && isInDeletedDirectory()) {
     problems.push("The current directory was deleted, so nothing could be saved. Set 'dir'.");
   }

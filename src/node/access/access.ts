@@ -90,6 +90,8 @@ export class AccessControl {
   private hasKeyPermits = false;
   /** The sum of the accounts' `bytes`. */
   private usersBytes = 0;
+  /** That sum when the users were last loaded from a file, to which the limit does not apply. */
+  private loadedBytes = 0;
 
   constructor(
     private readonly node: Commons,
@@ -233,6 +235,7 @@ export class AccessControl {
     }
     this.changed.notify();
     this.release(old.values());
+    this.loadedBytes = this.usersBytes;
     return true;
   }
 
@@ -275,8 +278,10 @@ export class AccessControl {
     const shareBytes = Math.floor(this.node.diagnostics.memoryWatch.budgetBytes * usersShare);
     const bytesMax = Math.min(shareBytes, usersBytesMax);
     // Existing users get some more room, so that they can still be disabled or get another password.
-    const spareBytes = this.accounts.has(name) ? bytesMax / 8 : 0;
-    if (this.usersBytes + addedBytes <= bytesMax + spareBytes) return undefined;
+    const allowedBytes = this.accounts.has(name)
+      ? Math.max(bytesMax, this.loadedBytes) + bytesMax / 8
+      : bytesMax;
+    if (this.usersBytes + addedBytes <= allowedBytes) return undefined;
     return `All users together may take ${bytesMax} bytes on this node. Remove some with ACL DELUSER`;
   }
 

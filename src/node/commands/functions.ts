@@ -20,7 +20,7 @@ import { globMatch } from "../../base/text/glob.ts";
 import { functionDump, trailerBytes } from "../../engine/function-dump.ts";
 import { encodeCommand } from "../../resp/command.ts";
 import { type HostReply, noReply } from "../host-command.ts";
-import type { Library, LibraryFunction, RestorePolicy } from "../scripts/libraries.ts";
+import type { Library, LibraryFunction, LoadLimits, RestorePolicy } from "../scripts/libraries.ts";
 import { scriptFlags } from "../scripts/script-flags.ts";
 import { busyError } from "../scripts/scripts.ts";
 import { container, type Handler, type HostCall, subcommandSyntaxError } from "./host-call.ts";
@@ -77,6 +77,12 @@ function replicateRemoval(call: HostCall): void {
   replicate(call);
 }
 
+/** A backup must be restored whole, even if a larger machine or an earlier release has accepted its libraries. */
+function loadLimitsOf(call: HostCall): LoadLimits {
+  if (!isLimited(call)) return "none";
+  return call.node.engine.isRestoring(call.client.handle) ? "time" : "all";
+}
+
 function load(call: HostCall): HostReply {
   let replaces = false;
   for (let at = 2; at < call.count - 1; at++) {
@@ -89,7 +95,7 @@ function load(call: HostCall): HostReply {
   if (received === "added") replicate(call);
   // To the source, "+OK" means that it may begin.
   if (received !== undefined) return noReply;
-  const library = call.node.libraries.load(code, { replaces, isLimited: isLimited(call) });
+  const library = call.node.libraries.load(code, { replaces, limits: loadLimitsOf(call) });
   if (typeof library === "string") return error(latin1(`ERR ${library}`));
   replicate(call);
   return bulk(library.name);
@@ -210,7 +216,7 @@ function restore(call: HostCall): ReplyValue {
   if (!isWhole) return error("ERR DUMP payload version or checksum are wrong");
   const codes = engine.rdbReader.functionsIn(payload.subarray(0, end));
   if (codes === undefined) return error("ERR given type is not a function");
-  const problem = libraries.restore(codes, policy as RestorePolicy, isLimited(call));
+  const problem = libraries.restore(codes, policy as RestorePolicy, loadLimitsOf(call));
   if (problem !== undefined) return error(latin1(`ERR ${problem}`));
   replicateRemoval(call);
   return ok;

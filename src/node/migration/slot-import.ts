@@ -84,7 +84,7 @@ export class SlotImport {
   receiveLibrary(code: Uint8Array): "added" | "kept" | undefined {
     const { libraries, log } = this.cluster.node;
     if (libraries.libraries.values().some((own) => equal(own.code, code))) return "kept";
-    const loaded = libraries.load(code, { replaces: false, isLimited: false });
+    const loaded = libraries.load(code, { replaces: false, limits: "none" });
     if (typeof loaded !== "string") return "added";
     if (!isNameTaken(loaded)) return undefined;
     warnOfLibrary(log, this.job, loaded);

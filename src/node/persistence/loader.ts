@@ -54,7 +54,7 @@ export interface LibraryStore {
   restore(
     codes: readonly Uint8Array[],
     policy: "append" | "replace",
-    isLimited: false,
+    limits: "none",
   ): string | undefined;
 }
 
@@ -191,7 +191,7 @@ export class DatasetLoader {
       const detail = this.modules.libraries.restore(
         functions,
         this.options.merge ? "replace" : "append",
-        false,
+        "none",
       );
       if (detail !== undefined) return { ok: false, reason: "corrupt", detail };
     } else {

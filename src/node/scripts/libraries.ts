@@ -36,6 +36,9 @@ const loadMsMax = 500;
 /** What `FUNCTION RESTORE` does with libraries that exist. */
 export type RestorePolicy = "append" | "replace" | "flush";
 
+/** Which limits apply to loading: that on the time for a library's code, and with "all" also those on memory. */
+export type LoadLimits = "all" | "time" | "none";
+
 export class FunctionLibraries {
   private runtimeNow: ScriptRuntime | undefined;
   /** The global variables while a library is loaded. */
@@ -113,17 +116,14 @@ export class FunctionLibraries {
 
   // Loading.
 
-  /**
-   * Loads a library. `isLimited`: its code must end within half a second, and fit the limits on memory.
-   * Returns the library, or an error text.
-   */
-  load(code: Uint8Array, options: { replaces: boolean; isLimited: boolean }): Library | string {
+  /** Loads a library. Returns the library, or an error text. */
+  load(code: Uint8Array, options: { replaces: boolean; limits: LoadLimits }): Library | string {
     const header = readHeader(code);
     if (typeof header === "string") return header;
     if (this.libraries.has(header.name) && !options.replaces) {
       return `Library '${header.name}' already exists`;
     }
-    const problem = this.restore([code], "replace", options.isLimited);
+    const problem = this.restore([code], "replace", options.limits);
     return problem ?? (this.libraries.get(header.name) as Library);
   }
 
@@ -131,12 +131,12 @@ export class FunctionLibraries {
   restore(
     codes: readonly Uint8Array[],
     policy: RestorePolicy,
-    isLimited: boolean,
+    limits: LoadLimits,
   ): string | undefined {
     const created = new Map<string, Library>();
-    const excess = isLimited ? this.textExcess(codes, policy) : undefined;
+    const excess = limits === "all" ? this.textExcess(codes, policy) : undefined;
     const problem =
-      excess ?? this.createAll(codes, isLimited, created) ?? this.conflict(created, policy);
+      excess ?? this.createAll(codes, limits, created) ?? this.conflict(created, policy);
     if (problem !== undefined) {
       for (const library of created.values()) this.release(library);
       if (this.runtimeNow?.isWorn) this.renew();
@@ -180,14 +180,14 @@ export class FunctionLibraries {
   /** Runs the code of libraries, and puts them into `created`. Stops at the first error, and returns its text. */
   private createAll(
     codes: readonly Uint8Array[],
-    isLimited: boolean,
+    limits: LoadLimits,
     created: Map<string, Library>,
   ): string | undefined {
     for (const code of codes) {
       const header = readHeader(code);
       if (typeof header === "string") return header;
       if (created.has(header.name)) return `Library '${header.name}' already exists`;
-      const library = this.create(header, code, isLimited);
+      const library = this.create(header, code, limits);
       if (typeof library === "string") return library;
       created.set(library.name, library);
     }
@@ -215,15 +215,15 @@ export class FunctionLibraries {
     return undefined;
   }
 
-  private create(header: LibraryHeader, code: Uint8Array, isLimited: boolean): Library | string {
+  private create(header: LibraryHeader, code: Uint8Array, limits: LoadLimits): Library | string {
     const runtime = unlessRefused(() => this.runtime);
     if (runtime === undefined) return "not enough memory to start Lua";
     const library: Library = { name: header.name, code: code.slice(), functions: new Map() };
-    const limitMs = isLimited ? loadMsMax : Number.POSITIVE_INFINITY;
+    const limitMs = limits === "none" ? Number.POSITIVE_INFINITY : loadMsMax;
     this.loading = { library, endMs: this.clock.monotonicMs() + limitMs };
     const failure = runtime.runLibrary(code.subarray(header.length), this.loadingGlobals);
     this.loading = undefined;
-    const problem = failure ?? (isLimited ? this.luaExcess(runtime) : undefined);
+    const problem = failure ?? (limits === "all" ? this.luaExcess(runtime) : undefined);
     if (problem === undefined && library.functions.size > 0) return library;
     this.release(library);
     return problem ?? "No functions registered";
@@ -285,7 +285,7 @@ export class FunctionLibraries {
     const unusable: Uint8Array[] = [];
     const lines: string[] = [];
     for (const code of codes) {
-      const loaded = this.load(code, { replaces: false, isLimited: false });
+      const loaded = this.load(code, { replaces: false, limits: "none" });
       if (typeof loaded !== "string") continue;
       unusable.push(code.slice());
       lines.push(

@@ -3,6 +3,7 @@
 import { expect, test } from "bun:test";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { parseAclFile } from "../../../src/acl/files.ts";
 import { latin1 } from "../../../src/base/bytes/bytes.ts";
 import { Configuration } from "../../../src/config/configuration.ts";
 import { loadConfiguration } from "../../../src/config/load.ts";
@@ -153,4 +154,45 @@ test("included files count together", () => {
     code: "unreadable",
     reason: expect.stringContaining("included files are larger than"),
   });
+});
+
+// Release 0.5.0 had none of these limits, so they must not keep out what it has stored.
+
+const manyKeys = Array.from({ length: 100 }, (_, index) => `~${index}${"k".repeat(30_000)}`);
+
+test("a configuration opens although its users exceed the limits of a line and of a file", () => {
+  const lines = Array.from(
+    { length: 6 },
+    (_, index) => `user u${index} on ${manyKeys.join(" ")}\n`,
+  );
+  expect(loadFile(() => `port 1\n${lines.join("")}`)).toBeUndefined();
+});
+
+test("users that were loaded above the limits can be disabled, and get another password", () => {
+  const { node, call } = start();
+  const large = `user large on ${manyKeys.join(" ")}\nuser larger on ${manyKeys.join(" ")} ~more`;
+  const users = parseAclFile(
+    "acl",
+    `user default on nopass +@all\nuser small on\n${large}\n`,
+    "resetchannels",
+    () => {},
+  );
+  expect(users.ok && node.access.replaceUsers(users.value)).toBe(true);
+  expect(call("ACL", "SETUSER", "large", "off")).toBe("+OK\r\n");
+  expect(call("ACL", "SETUSER", "small", ">password")).toBe("+OK\r\n");
+  expect(call("ACL", "SETUSER", "new")).toContain("All users together");
+});
+
+test("a restore brings back libraries that exceed the limits", () => {
+  const { call } = start();
+  const large = "local kept = 'x' for i = 1, 26 do kept = kept .. kept end";
+  const codeOf = (name: string, body: string) =>
+    `#!lua name=${name}\n${body}\nredis.register_function('${name}', function() return #kept end)`;
+  call("CLIENT", "RESTORING", "ON");
+  expect(call("FUNCTION", "LOAD", codeOf("a", `--${"x".repeat(7 * megabyte)}`))).toBe(
+    "$1\r\na\r\n",
+  );
+  expect(call("FUNCTION", "LOAD", codeOf("b", large))).toBe("$1\r\nb\r\n");
+  call("CLIENT", "RESTORING", "OFF");
+  expect(call("FUNCTION", "LOAD", codeOf("c", ""))).toContain("The code of all");
 });

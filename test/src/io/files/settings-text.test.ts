@@ -20,3 +20,14 @@ test.each([
 ])("reading stops at the limit: %s", (_, pattern, reason, megabytes) => {
   expect(readEndless(pattern)).toEqual([`${reason}. Check that it is the right file`, megabytes]);
 });
+
+test("a file opens with more users than it may have other lines", () => {
+  let rest = Buffer.from("user sensor on nopass\n".repeat(300_000));
+  const { length } = rest;
+  const result = readSettingsText((piece) => {
+    const count = rest.copy(piece);
+    rest = rest.subarray(count);
+    return count;
+  });
+  expect(result.ok && result.value.length).toBe(length);
+});
