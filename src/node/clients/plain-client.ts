@@ -60,3 +60,9 @@ export const scriptErrorMarkField = "marks_script_errors";
  * once, as it does for its own plain clients.
  */
 export const forcingWaitAof = "wAITAOf";
+
+/**
+ * A forwarding node spells the LOAD of SCRIPT LOAD like this for a script that its clients have only sent with EVAL. An
+ * Atoll owner may then evict that script, so generated scripts do not fill its room for loaded ones.
+ */
+export const evictableLoad = "lOAd";

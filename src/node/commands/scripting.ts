@@ -1,6 +1,7 @@
 import { ClientFlag } from "../../../assembly/abi.ts";
 import { Command } from "../../../assembly/command-ids.ts";
 import { array, bulk, error, integer, ok, type ReplyValue } from "../../base/redis/reply.ts";
+import { evictableLoad, forwarderPrefix } from "../clients/plain-client.ts";
 import { container, type Handler, type HostCall, notAnInteger } from "./host-call.ts";
 
 /** Handlers of EVAL, EVALSHA, their read-only variants, and SCRIPT. */
@@ -71,13 +72,15 @@ function scriptHandler(): Handler {
     load: (call) => {
       const { scripts } = call.node;
       const text = call.text(2);
-      if (isLimited(call) && !scripts.hasRoomToLoad(text)) {
+      const isKept =
+        !call.client.name.startsWith(forwarderPrefix) || call.text(1) !== evictableLoad;
+      if (isKept && isLimited(call) && !scripts.hasRoomToLoad(text)) {
         return error(
           `OOM Loaded scripts may take ${scripts.textBytesMax} bytes on this node. ` +
             "Remove them with SCRIPT FLUSH, and pass values as arguments.",
         );
       }
-      const script = scripts.define(text, true);
+      const script = scripts.define(text, isKept);
       return "name" in script ? bulk(script.name) : script;
     },
   });

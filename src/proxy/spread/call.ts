@@ -22,6 +22,8 @@ export enum CallState {
 export interface ScriptText {
   readonly name: string;
   readonly text: string;
+  /** False if clients have only sent it with EVAL. */
+  readonly isLoaded: boolean;
 }
 
 /** A command, or a whole transaction, that is being forwarded to the node that owns its keys. */

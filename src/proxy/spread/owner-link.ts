@@ -3,7 +3,7 @@ import { replyTooLarge } from "../../../assembly/abi.ts";
 import { assert } from "../../base/assert.ts";
 import { concat, latin1Part } from "../../base/bytes/bytes.ts";
 import { forwardedBatchBytes } from "../../base/limits.ts";
-import { scriptErrorMark } from "../../node/clients/plain-client.ts";
+import { evictableLoad, scriptErrorMark } from "../../node/clients/plain-client.ts";
 import type { NodeModules } from "../../node/modules.ts";
 import { encodeCommand } from "../../resp/command.ts";
 import { ReplyEnds, ReplyMark } from "../../resp/reply-ends.ts";
@@ -238,7 +238,7 @@ export class OwnerLink implements ConnectionUser, ReportingLink {
       this.scripts ??= new WeakSet();
       if (this.scripts.has(script) || knownScripts.get(this.carrier)?.has(script)) continue;
       this.scripts.add(script);
-      this.put(encodeCommand(["SCRIPT", "LOAD", script.text]));
+      this.put(encodeCommand(["SCRIPT", script.isLoaded ? "LOAD" : evictableLoad, script.text]));
       count++;
     }
     return count;

@@ -26,7 +26,7 @@ test("a script is loaded once on a link, and again after SCRIPT FLUSH", async ()
     await evaluate();
     await rig.say(client, call, call);
     expect(await rig.answer("A", `+OK\r\n${ran(":1\r\n").repeat(2)}`)).toEqual([
-      "SCRIPT LOAD return",
+      "SCRIPT lOAd return",
       ...["MULTI", call, "EXEC", "MULTI", call, "EXEC"],
     ]);
     rig.admin("SCRIPT FLUSH");
@@ -36,7 +36,7 @@ test("a script is loaded once on a link, and again after SCRIPT FLUSH", async ()
 test("a transaction loads it once, too", async () => {
   await evaluate();
   await rig.say(client, "MULTI", call, call, "EXEC");
-  expect(rig.end("A").take()).toEqual(["SCRIPT LOAD return", "MULTI", call, call, "EXEC"]);
+  expect(rig.end("A").take()).toEqual(["SCRIPT lOAd return", "MULTI", call, call, "EXEC"]);
 });
 
 const moved = redirection("MOVED", "a", "B");

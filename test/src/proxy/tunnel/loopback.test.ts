@@ -79,6 +79,13 @@ test("a new client does not send a script again that has run on the owner", asyn
   expect(rig.admin("INFO commandstats")).toContain("cmdstat_script|load:calls=1,");
 });
 
+test("a script that only EVAL has sent does not count as loaded on its owner", async () => {
+  await rig.say(client, 'EVAL "return 1" 1 a');
+  const name = new Bun.CryptoHasher("sha1").update("return 1").digest("hex");
+  expect(await rig.say(client, `EVALSHA ${name} 1 a`)).toBe(":1\r\n");
+  expect(rig.node.scripts.find(name).isLoaded).toBe(false);
+});
+
 test("channels are no connections, and a plain client does not see them", async () => {
   await rig.say(client, "GET a");
   expect([rig.node.clients.connectionCount, channels().length]).toEqual([1, 1]);
