@@ -391,15 +391,23 @@ export class DurableCore {
     const followers = [...this.peers].filter(([, { primaryId }]) => primaryId === this.id);
     const { members } = this.hardState;
     const seenTerm = Math.max(members.term, ...followers.map(([, { term }]) => term));
-    if (this.acceptsLoss) this.loneStart.end();
-    if (this.isLeader && String(this.voterIds) === this.id && members.holding === undefined)
-      this.loneStart.compare(followers.map(([, status]) => status));
+    this.stepLoneStart(view, followers);
     if (this.needsNewTerm(followers, seenTerm)) this.stepDown("preCandidate");
     if (!view.isLoading && this.position !== null) {
       if (this.role === "preCandidate") this.stepPreCandidate(view, followers, seenTerm);
       if (this.role === "candidate") this.stepCandidate(view, followers);
     }
     if (this.isLeader && this.stream !== null) this.reviseMembers(view, this.stream);
+  }
+
+  private stepLoneStart(view: View, followers: Peers): void {
+    const isAlone =
+      String(this.voterIds) === this.id && this.hardState.members.holding === undefined;
+    if (this.acceptsLoss || (this.isLeader && !isAlone)) this.loneStart.end();
+    if (!this.isLeader) return;
+    // A copy that is down cannot take over. We would give way to it, and elect ourselves again, in every step.
+    const reachable = followers.filter(([id]) => !view.isDown(id));
+    this.loneStart.compare(reachable.map(([, status]) => status));
   }
 
   /**
