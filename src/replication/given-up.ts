@@ -1,5 +1,5 @@
 /** Decides whether a full synchronization gives up writes. A node of a site then sets its files aside. */
-import { commonOffset, type Lineage } from "../base/redis/lineage.ts";
+import { ancestorsMax, commonOffset, type Lineage } from "../base/redis/lineage.ts";
 
 /**
  * The rank of data that a node of a site sets aside decides how long it stays, and what the status says.
@@ -32,6 +32,10 @@ export function rankOfReplaced(
 ): AsideRank | undefined {
   if (own === undefined || incoming === undefined) return undefined;
   const common = commonOffset(own, incoming);
-  const rank = rankAfter(common);
-  return common < 0 && rank === "spare" ? "sole" : rank;
+  if (common >= 0) return rankAfter(common);
+  // A primary forgets its oldest ancestors, so a node that was away for many of its starts finds none in common. Only
+  // the writes after the oldest point that the primary remembers are then known to be missing there.
+  const [oldest] = incoming.ancestors.length === ancestorsMax ? incoming.ancestors : [];
+  const rank = rankAfter(oldest?.offset ?? common);
+  return rank === "spare" ? "sole" : rank;
 }
