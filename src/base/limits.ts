@@ -78,6 +78,8 @@ export const siteStepMsMin = 5000;
 export const expiryGapMsMin = 300_000;
 /** For this much running time after a gap, `noeviction` keeps hidden keys. A time server has answered by then. */
 export const expiryHoldFirmMs = 600_000;
+/** A machine with more gaps at once is often switched off, and would refuse writes for much of its running time. */
+export const expiryFirmGapsMax = 3;
 /** Further gaps are merged with the latest one. */
 export const expiryGapsMax = 16;
 /** The pause between two saves of the running time doubles, so that even a short run counts at least by half. */

@@ -10,6 +10,7 @@
 import { Gate } from "../../assembly/settings.ts";
 import { backOff } from "../base/backoff.ts";
 import {
+  expiryFirmGapsMax,
   expiryGapMsMin,
   expiryGapsMax,
   expiryHoldFirmMs,
@@ -181,8 +182,9 @@ export class ExpiryHold {
    * after nothing but a power cut. So it does that only for as long as a wrong clock usually needs to be corrected.
    */
   private updateFirmness(): void {
-    const isFirm = this.record.gaps.some(({ ranMs }) => ranMs < expiryHoldFirmMs);
-    this.node.engine.expiry.setFirm(isFirm);
+    const { gaps } = this.record;
+    const hasRecentGap = gaps.some(({ ranMs }) => ranMs < expiryHoldFirmMs);
+    this.node.engine.expiry.setFirm(hasRecentGap && gaps.length <= expiryFirmGapsMax);
   }
 
   private save(): void {

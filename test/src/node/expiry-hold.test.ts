@@ -2,7 +2,7 @@
 import { expect, test } from "bun:test";
 import { existsSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { expiryGapsMax, expiryHoldFirmMs } from "../../../src/base/limits.ts";
+import { expiryFirmGapsMax, expiryGapsMax, expiryHoldFirmMs } from "../../../src/base/limits.ts";
 import { holdFileBeside } from "../../../src/io/files/hold-file.ts";
 import { ExpiryHold } from "../../../src/node/expiry-hold.ts";
 import { linkClient, wholeNode } from "../../support/servers/bare-node.ts";
@@ -157,5 +157,16 @@ test("noeviction refuses writes while a time server may still answer, and then f
   run(expiryHoldFirmMs - 10_000);
   expect([say("SET k v").slice(0, 4), say("DBSIZE")]).toEqual(["-OOM", ":1\r\n"]);
   run(10_000);
+  expect([say("SET k v"), say("DBSIZE")]).toEqual(["+OK\r\n", ":1\r\n"]);
+});
+
+test("noeviction frees hidden keys on a machine that only runs for minutes at a time", () => {
+  const { say, run, restartAfter } = machine();
+  say("SETRANGE large 9999999 x\r\nEXPIRE large 60");
+  for (let start = 0; start <= expiryFirmGapsMax; start++) {
+    restartAfter(hourMs);
+    run(120_000);
+  }
+  say("CONFIG SET maxmemory 8mb");
   expect([say("SET k v"), say("DBSIZE")]).toEqual(["+OK\r\n", ":1\r\n"]);
 });
