@@ -341,23 +341,39 @@ export class AofDirectory {
     change: (manifest: AofManifest) => AofManifest,
     done: (failure: string | undefined) => void,
   ): void {
-    this.saves.push(() => {
-      const changed = change(this.manifest);
-      const manifest = this.keepsHistory ? changed : { ...changed, history: [] };
-      const text = this.textOf(manifest);
-      this.modules.appendFiles.replace(this.manifestPath, text, (failure) => {
-        if (failure === undefined) {
-          this.adopt(manifest, text);
-          if (manifest !== changed) this.remove(changed.history, "history");
-        } else if (this.hasManifest(text)) this.adopt(changed, text);
+    this.saves.push(() =>
+      this.store(change(this.manifest), (failure) => {
         done(failure === undefined ? undefined : `Can't write the AOF manifest file: ${failure}`);
         // Dequeue this save only after `done` has run. If `done` starts another save, that one must be queued and
         // started from here.
         this.saves.shift();
         this.saves[0]?.();
-      });
-    });
+      }),
+    );
     if (this.saves.length === 1) this.saves[0]?.();
+  }
+
+  private store(changed: AofManifest, done: (failure: string | undefined) => void): void {
+    const { keepsHistory } = this;
+    const tidy = { ...changed, history: [] };
+    // If the manifest has no incremental file, an unlisted one counts as a lost line. So the obsolete files must then
+    // stay listed until they are deleted.
+    const needsTwoSteps =
+      !keepsHistory && changed.increments.length === 0 && changed.history.length > 0;
+    const manifest = keepsHistory || needsTwoSteps ? changed : tidy;
+    const text = this.textOf(manifest);
+    this.modules.appendFiles.replace(this.manifestPath, text, (failure) => {
+      if (failure !== undefined) {
+        if (this.hasManifest(text)) this.adopt(changed, text);
+        done(failure);
+        return;
+      }
+      this.adopt(manifest, text);
+      if (!keepsHistory) this.remove(changed.history, "history");
+      // The first manifest is valid, too, so a failure of the second step does no harm.
+      if (needsTwoSteps) this.store(tidy, () => done(undefined));
+      else done(undefined);
+    });
   }
 
   /** Calls the action when no `save` is running any more. */
