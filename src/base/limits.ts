@@ -245,7 +245,9 @@ export const tunnelProbeMs = 60_000;
 /** Commands of one client that are on their way: at first, and at most. Large replies lower the number. */
 export const forwardedCallsFirst = 64;
 export const forwardedCallsMax = 1024;
-/** About this many bytes of one client's commands may be on their way, and as many are expected in reply. */
+/** A client's next command waits while this many bytes of its commands are on their way. */
+export const forwardedInputBytesMax = 512 * 1024;
+/** About this many bytes are expected in reply to the commands of one client that are on their way. */
 export const forwardedWindowBytes = 4 * 1024 * 1024;
 /** A client is closed when this many bytes of replies wait for it, and another comes that cannot be fetched again. */
 export const forwardedBacklogBytesMax = 64 * 1024 * 1024;
@@ -279,6 +281,15 @@ export const ownerTunnelIdleMs = 60_000;
 export const ownerChannelsPerClient = 3;
 /** To an owner that has no tunnels, each client needs a socket. This many of them are being opened at a time. */
 export const ownerDialsMax = 4;
+/**
+ * A client that has left looks like one that has closed only its sending half. When more than this many of them await a
+ * reply, those that got none since the last cron are closed.
+ */
+export const leavingClientsMax = 64;
+/**
+ * For this long after a sign that a slot moves key by key, no command can overtake another one that it may depend on.
+ */
+export const movingCautionMs = 10_000;
 /** A link for commands beside those of clients, such as CLIENT UNBLOCK, takes new ones for this long. */
 export const sideLinkLifeMs = 1000;
 /** A forwarded reply up to this size is accepted even when other clients hold all memory for replies. */

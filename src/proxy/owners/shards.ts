@@ -1,5 +1,5 @@
 /** The proxy's view of the cluster's shards. */
-import { forwardPatienceMsExtra } from "../../base/limits.ts";
+import { forwardPatienceMsExtra, movingCautionMs } from "../../base/limits.ts";
 import { splitAddress } from "../../base/net/address.ts";
 import { SLOT_COUNT } from "../../base/redis/hash-slot.ts";
 import type { ClusterQueries } from "../../cluster/commands/queries.ts";
@@ -29,6 +29,7 @@ interface SlotRun {
 export class Shards {
   /** The slots in order, as runs with the same owner. It is valid while `ownersVersion` is `version`. */
   private known: { version: number; ranges: SlotRun[]; shards: Shard[] } | undefined;
+  private movingUntilMs = 0;
   /** The time since which each failed node has been down, keyed by node ID. The key "" stands for the whole cluster. */
   private outages = new Map<string, number>();
   /** Actions that are waiting for a shared timer, keyed by the delay in milliseconds. */
@@ -79,6 +80,17 @@ export class Shards {
   /** Changes whenever a slot gets another owner. */
   get version(): number {
     return this.queries.ownersVersion;
+  }
+
+  /** True if an owner has recently shown that it moves a slot key by key. The bus does not carry that. */
+  get areKeysMoving(): boolean {
+    if (this.movingUntilMs !== 0 && this.node.clock.steadyMs() > this.movingUntilMs)
+      this.movingUntilMs = 0;
+    return this.movingUntilMs !== 0;
+  }
+
+  noteKeysMoving(): void {
+    this.movingUntilMs = this.node.clock.steadyMs() + movingCautionMs;
   }
 
   /** Returns the ID of the slot's owner; null if it has none. */

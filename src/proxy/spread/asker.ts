@@ -15,6 +15,7 @@ import type { ClientLinks } from "./client-links.ts";
 import type { OwnerLink } from "./owner-link.ts";
 import type { Pipeline } from "./pipeline.ts";
 import type { Rules } from "./rules.ts";
+import type { SharedFeeds } from "./shared-feeds.ts";
 import type { SideLinks } from "./side-links.ts";
 
 /** The components shared by all plain clients of a node. */
@@ -25,6 +26,7 @@ export interface SpreadParts {
   readonly rules: Rules;
   readonly calls: CallPool;
   readonly sideLinks: SideLinks;
+  readonly sharedFeeds: SharedFeeds;
   /** The clients whose current command may block indefinitely, keyed by client ID. */
   readonly blocked: Map<number, Asker>;
   readonly counts: { forwarded: number; unknownFates: number };

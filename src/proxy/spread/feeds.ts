@@ -2,38 +2,28 @@ import { SlotState } from "../../../assembly/abi.ts";
 import { concat } from "../../base/bytes/bytes.ts";
 import { feedNamesPerCron, feedRefusedMs } from "../../base/limits.ts";
 import { keyHashSlot } from "../../base/redis/hash-slot.ts";
-import { bulk, encodeReply, push } from "../../base/redis/reply.ts";
 import type { TopicKind } from "../../node/pubsub/topics.ts";
-import { encodeCommand } from "../../resp/command.ts";
-import { Link } from "../../resp/link.ts";
-import type { Reply } from "../../resp/reply.ts";
 import { ReplyEnds } from "../../resp/reply-ends.ts";
-import { RequestSocket } from "../owners/request-socket.ts";
 import type { Shard } from "../owners/shards.ts";
 import { whyTurnedAway } from "../turning-away.ts";
 import type { Asker } from "./asker.ts";
 import { callOf, decode } from "./call.ts";
 import type { Output } from "./output.ts";
+import type { FeedListener, FeedMessage, SharedFeed } from "./shared-feeds.ts";
 import type { SideOutcome } from "./side-links.ts";
 
 const kinds = ["channel", "pattern", "shardChannel"] as const;
-const subscribes = {
-  channel: "subscribe",
-  pattern: "psubscribe",
-  shardChannel: "ssubscribe",
-} as const;
-const kindOfMessage: Readonly<Record<string, TopicKind>> = {
-  message: "channel",
-  pmessage: "pattern",
-  smessage: "shardChannel",
-};
 export const notification = /^__key(?:space|event)@/;
 
 type Names = Record<TopicKind, Set<string>>;
 
+/** One client's share of a feed. */
 interface Feed {
-  readonly link: Link;
+  readonly shared: SharedFeed;
+  readonly listener: FeedListener;
   readonly names: Names;
+  /** Resolves when the owner has checked the client's login. Undefined if the feed was opened with that login. */
+  readonly checked: Promise<unknown> | undefined;
   isConfirmed: boolean;
 }
 
@@ -90,17 +80,17 @@ export class Feeds {
     for (const kind of kinds)
       for (const name of this.wanted[kind])
         if (forgets && !this.listens(kind, name)) this.wanted[kind].delete(name);
-    for (const [id, { link, names, isConfirmed }] of this.feeds) {
-      if (isConfirmed && link.loss?.code === "dropped") this.interrupted.add(id);
+    for (const [id, { shared, listener, names, isConfirmed }] of this.feeds) {
+      if (isConfirmed && shared.loss?.code === "dropped") this.interrupted.add(id);
       for (const kind of kinds) {
         for (const name of names[kind]) {
           if (this.sourcesOf(kind, name, all).includes(id)) continue;
           names[kind].delete(name);
-          link.write(encodeCommand([subscribes[kind].replace("sub", "unsub"), name]));
+          shared.unsubscribe(listener, kind, name);
         }
       }
-      if (shards.isSilent(id) || kinds.every((kind) => names[kind].size === 0)) link.close();
-      if (link.loss !== undefined) this.feeds.delete(id);
+      const isUnused = kinds.every((kind) => names[kind].size === 0);
+      if (isUnused || shards.isSilent(id) || shared.loss !== undefined) this.leave(id);
     }
     for (const id of this.interrupted)
       if (!all.some((shard) => shard.id === id)) this.interrupted.delete(id);
@@ -126,8 +116,19 @@ export class Feeds {
   }
 
   close(): void {
-    for (const { link } of this.feeds.values()) link.close();
+    for (const id of this.feeds.keys()) this.leave(id);
     this.output.filter = undefined;
+  }
+
+  private leave(id: string): void {
+    const feed = this.feeds.get(id);
+    if (feed === undefined) return;
+    const { shared, listener, names } = feed;
+    this.feeds.delete(id);
+    if (shared.listeners.size > 1)
+      for (const kind of kinds)
+        for (const name of names[kind]) shared.unsubscribe(listener, kind, name);
+    shared.leave(listener);
   }
 
   /**
@@ -137,7 +138,7 @@ export class Feeds {
   private isComparisonDue(all: readonly Shard[]): boolean {
     const shards = all.map(({ id, slot }) => `${id} ${slot}`).join();
     const hasLoss = [...this.feeds.values()].some(
-      ({ link, isConfirmed }) => isConfirmed && link.loss !== undefined,
+      ({ shared, isConfirmed }) => isConfirmed && shared.loss !== undefined,
     );
     const count = kinds.reduce((sum, kind) => sum + this.wanted[kind].size, 0);
     this.credit += feedNamesPerCron;
@@ -184,10 +185,12 @@ export class Feeds {
     return answers;
   }
 
-  private subscribe(id: string, feed: Feed, kind: TopicKind, name: string): Promise<void> {
-    const { link, names } = feed;
+  private async subscribe(id: string, feed: Feed, kind: TopicKind, name: string): Promise<void> {
+    const { shared, listener, names, checked } = feed;
+    if (checked !== undefined) await checked;
+    if (this.feeds.get(id) !== feed || !names[kind].has(name)) return;
     return new Promise((resolve) =>
-      link.subscribe(subscribes[kind], name, ({ type, text }) => {
+      shared.subscribe(listener, kind, name, ({ type, text }) => {
         if (type === "error" && !text.startsWith("NOPERM")) names[kind].delete(name);
         if (type === "array") feed.isConfirmed = true;
         // Messages may have been lost during the interruption. Disconnect the client, as a standalone server would have
@@ -199,41 +202,44 @@ export class Feeds {
   }
 
   private open(id: string): Feed | undefined {
-    const { parts, links, client } = this.asker;
-    const { node, shards, owners } = parts;
-    const nowMs = node.clock.steadyMs();
+    const { parts, links } = this.asker;
+    const nowMs = parts.node.clock.steadyMs();
     if (nowMs - (this.refusedMs.get(id) ?? Number.NEGATIVE_INFINITY) < feedRefusedMs)
       return undefined;
-    const options = {
-      idleMsMax: shards.nodeTimeoutMs,
-      // There is one request for each of the client's subscriptions.
-      requestsMax: Number.POSITIVE_INFINITY,
-      onMessage: (message: Reply): void => this.onMessage(feed, message),
-      onLoss: (): void => {
-        if (socket.ending?.kind !== "denied") return;
+    const names = noNames();
+    const listener: FeedListener = {
+      onMessage: (message) => this.onMessage(message),
+      // Forces a reconciliation, which subscribes at the new owner.
+      onCancelled: (name) => {
+        if (names.shardChannel.delete(name)) this.comparedShards = "";
+      },
+      onDenied: () => {
         this.refusedMs.set(id, nowMs);
         this.onDenied();
       },
     };
-    const profile = { ...links.profile, protocol: 2, database: 0, noTouch: false } as const;
-    const socket = new RequestSocket(profile, client.link.remoteAddress);
-    const link = new Link(options, node, (events) => socket.reportingTo(events));
-    const feed: Feed = { link, names: noNames(), isConfirmed: false };
-    if (!owners.connect(id, socket)) return undefined;
+    const shared = parts.sharedFeeds.join(id, links.profile, listener);
+    if (shared === undefined) return undefined;
+    // A feed stays logged in when its user is changed, so a client that joins it must pass a check of its own.
+    const checked =
+      shared.socket.isReady && shared.listeners.size > 1 ? this.check(id, listener) : undefined;
+    const feed: Feed = { shared, listener, names, checked, isConfirmed: false };
     this.feeds.set(id, feed);
     return feed;
   }
 
-  private onMessage({ names }: Feed, { items }: Reply): void {
+  private async check(id: string, listener: FeedListener): Promise<void> {
+    const { parts, links } = this.asker;
+    const { kind } = await parts.sideLinks.ask(id, links.profile, callOf(["HELLO"], -1));
+    if (kind === "answered" || this.feeds.get(id)?.listener !== listener) return;
+    this.leave(id);
+    if (kind === "denied") listener.onDenied();
+  }
+
+  private onMessage({ kind, name, channel, bytesIn }: FeedMessage): void {
     const { parts, client, links } = this.asker;
-    const texts = items.map(({ text }) => text);
-    const [word = "", name = ""] = texts;
-    // The owner cancels a shard channel subscription when the slot moves away. Force a reconciliation to resubscribe.
-    if (word === "sunsubscribe" && names.shardChannel.delete(name)) this.comparedShards = "";
-    const kind = kindOfMessage[word];
-    if (kind === undefined || !this.listens(kind, name)) return;
-    if (kind === "pattern" && !notification.test(texts[2] ?? "")) return;
-    const bytes = encodeReply(push(texts.map(bulk)), links.profile.protocol);
+    if (!this.listens(kind, name) || (kind === "pattern" && !notification.test(channel))) return;
+    const bytes = bytesIn(links.profile.protocol);
     this.output.addMessage(bytes, 0, bytes.length);
     client.pushedBytes += bytes.length;
     if (this.output.pendingBytes > 0) parts.node.limits.checkOutput(client);

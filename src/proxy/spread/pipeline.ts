@@ -7,13 +7,14 @@ import {
   forwardedBatchBytes,
   forwardedCallsFirst,
   forwardedCallsMax,
+  forwardedInputBytesMax,
   forwardedSlackBytes,
   forwardedWindowBytes,
   forwardLossesMax,
   forwardRetryMsMax,
   repliesAheadBytesMax,
 } from "../../base/limits.ts";
-import type { NodeModules } from "../../node/modules.ts";
+import type { BareNode } from "../../node/bare-node.ts";
 import type { Profile } from "../owners/connection.ts";
 import type { Shards } from "../owners/shards.ts";
 import { type Call, CallState, errorBytes, refusalIn, tooLong, undoOvertaking } from "./call.ts";
@@ -79,7 +80,8 @@ export class Pipeline implements Caller, Backlog {
   private calls: Call[] = [];
   private head = 0;
   private sentCount = 0;
-  private requestBytes = 0;
+  /** Size of the outstanding commands. */
+  requestBytes = 0;
   private window = forwardedCallsFirst;
   /** The value of `Shards.version` when the calls in flight were routed. */
   private version = 0;
@@ -96,7 +98,7 @@ export class Pipeline implements Caller, Backlog {
   private readonly pool: CallPool;
   private readonly pacing = new Pacing(this);
   readonly links: ClientLinks;
-  private readonly node: Pick<NodeModules, "clock" | "system">;
+  private readonly node: Pick<BareNode, "clock" | "system" | "limits">;
   private readonly shards: Shards;
 
   constructor(
@@ -135,7 +137,9 @@ export class Pipeline implements Caller, Backlog {
 
   get hasRoom(): boolean {
     if (this.isRecovering || this.isCongested) return false;
-    return this.calls.length - this.head < this.window && this.requestBytes < forwardedWindowBytes;
+    if (this.calls.length - this.head >= this.window) return false;
+    if (this.requestBytes <= forwardedBatchBytes) return true;
+    return this.requestBytes < forwardedInputBytesMax && !this.node.limits.isShort;
   }
 
   /**
@@ -162,10 +166,25 @@ export class Pipeline implements Caller, Backlog {
     const link = this.isRecovering ? undefined : this.route(call);
     const { version } = this.shards;
     // Order is guaranteed only within one link. After a routing change, this call could overtake calls on the old link.
-    if (link !== undefined && (this.sentCount === 0 || version === this.version)) {
+    const keepsOrder =
+      this.sentCount === 0 || (version === this.version && !this.mayOvertake(call));
+    if (link !== undefined && keepsOrder) {
       this.version = version;
       this.send(call, link);
     } else this.recoverSoon();
+  }
+
+  /**
+   * While a slot moves key by key, its owner refuses commands for some keys and runs the others. If a write ran before
+   * a refused command that it may depend on, the client would have to be closed. Commands on one key are refused alike.
+   */
+  private mayOvertake(call: Call): boolean {
+    if (!call.writes || !this.shards.areKeysMoving) return false;
+    for (let at = this.head; at < this.calls.length - 1; at++) {
+      const earlier = this.calls[at] as Call;
+      if (earlier.slot === call.slot && (earlier.keyEnd === 0 || call.keyEnd === 0)) return true;
+    }
+    return false;
   }
 
   /** Sends a call over this link only. If it does not run there, its reply is an error. */
@@ -337,6 +356,7 @@ export class Pipeline implements Caller, Backlog {
     // unknown.
     if (call.renew !== undefined && text.startsWith("UNBLOCKED")) link.close(text);
     const { kind, address } = refusal;
+    if (kind === "ASK" || text.includes("TRYAGAIN")) this.shards.noteKeysMoving();
     const id = address === undefined ? undefined : this.shards.find(address, link.ownerId);
     call.redirect = id === undefined ? undefined : { id, asks: kind === "ASK" };
     this.retry(

@@ -89,6 +89,8 @@ export class RequestReader {
    */
   private examined = 0;
   private missing = -1;
+  /** The offset from `start` at which the last argument that was incomplete ends, or 0. */
+  private awaitedEnd = 0;
   private isRegular = true;
   /** The count or length that `readHeader` parsed last. */
   private number = 0;
@@ -109,7 +111,7 @@ export class RequestReader {
     }
     this.batch = (this.batch % batchMax) + 1;
     if (this.end + chunk.length > this.bytes.length) {
-      const larger = new Uint8Array(2 * length + chunk.length);
+      const larger = new Uint8Array(this.capacityFor(length + chunk.length, chunk.length));
       if (length > 0) larger.set(this.rest());
       this.bytes = larger;
       this.start = 0;
@@ -117,6 +119,15 @@ export class RequestReader {
     }
     this.bytes.set(chunk, this.end);
     this.end += chunk.length;
+  }
+
+  /** Doubles the buffer, but not far beyond a long argument that is arriving. */
+  private capacityFor(neededBytes: number, chunkBytes: number): number {
+    const doubled = 2 * neededBytes - chunkBytes;
+    const isLong = this.awaitedEnd > 2 * this.examined;
+    return isLong
+      ? Math.min(doubled, Math.max(neededBytes, this.awaitedEnd + chunkBytes))
+      : doubled;
   }
 
   rest(): Uint8Array {
@@ -142,6 +153,7 @@ export class RequestReader {
     const { reused } = this;
     this.start += this.examined;
     this.examined = 0;
+    this.awaitedEnd = 0;
     this.missing = -1;
     this.next = undefined;
     reused.bytes = noBytes;
@@ -170,7 +182,10 @@ export class RequestReader {
       if (from < 0) return false;
       if (bytes[at] !== dollar || this.number < 0 || this.number > lengthMax) return this.refuse();
       const to = from + this.number;
-      if (to + 2 > end) return false;
+      if (to + 2 > end) {
+        this.awaitedEnd = to + 2 - start;
+        return false;
+      }
       if (bytes[to] !== carriageReturn || bytes[to + 1] !== lineFeed) this.isRegular = false;
       reused.bounds[2 * reused.count] = from - start;
       reused.bounds[2 * reused.count++ + 1] = to - start;

@@ -2,10 +2,11 @@
  * Splits MGET, JSON.MGET, MSET, DEL, UNLINK, EXISTS, TOUCH and TS.MADD when their keys are in several slots, and merges
  * the replies.
  */
+import { replyTooLarge } from "../../../assembly/abi.ts";
 import { ByteSink } from "../../base/bytes/byte-sink.ts";
 import { latin1, latin1Part } from "../../base/bytes/bytes.ts";
-import { type Call, callOf, isErrorBytes, tooLong } from "./call.ts";
-import type { Request } from "./request.ts";
+import { Call, callOf, errorBytes, isErrorBytes, tooLong } from "./call.ts";
+import { type Request, requestOf } from "./request.ts";
 import type { Rule } from "./rules.ts";
 
 /** The part of a client that is needed to merge and send the reply to a split command. */
@@ -13,6 +14,8 @@ export interface Joining {
   readonly replyBytesMax: number;
   /** Size of the partly merged reply, while some parts have not been answered yet. */
   joinedBytes: number;
+  /** Returns false if the node has no memory for a merged reply of this size. */
+  hasRoomToJoin(bytes: number): boolean;
   output(bytes: Uint8Array, start: number, end: number): void;
 }
 
@@ -57,12 +60,12 @@ export function* split(
   const name = request.word(0);
   const single = row.name === "ts.madd" ? singleSamples(request, nowMs) : singleKeys(request, end);
   for (const [slot, words] of slots ?? single) {
-    const call = callOf([name, ...words, ...path], slot, writes);
-    // Record the key's position if it is the last argument. Other parts are kept in order with all calls for their
-    // slot.
-    if (step === 1 && path.length === 0) {
-      call.keyEnd = call.end - 2;
-      call.keyStart = call.keyEnd - (words[0] as Uint8Array).length;
+    const part = requestOf([name, ...words, ...path]);
+    const call = new Call(part.bytes, part.start, part.end, slot, writes);
+    // A part with several keys is kept in order with all calls for its slot.
+    if (words.length === step) {
+      call.keyStart = part.startOf(1);
+      call.keyEnd = part.endOf(1);
     }
     call.collect = collect;
     yield call;
@@ -115,6 +118,8 @@ function joiner(name: string, count: number, client: Joining): (reply: Uint8Arra
     else if (!hasValues) total += Number(latin1Part(reply, 1, reply.length - 2));
     else if ((values?.length ?? 0) + reply.length > client.replyBytesMax)
       failure ??= tooLong(client.replyBytesMax);
+    else if (!client.hasRoomToJoin((values?.length ?? 0) + reply.length))
+      failure ??= errorBytes(replyTooLarge);
     else values?.appendPart(reply, oneValueHeader.length, reply.length);
     if (failure !== undefined) values = undefined;
     client.joinedBytes = --left > 0 ? (values?.length ?? 0) : 0;

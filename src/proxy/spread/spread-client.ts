@@ -7,7 +7,9 @@ import { messageOf } from "../../base/attempt.ts";
 import {
   forwardedBatchBytes,
   forwardedCallsMax,
+  forwardedSlackBytes,
   forwardedWindowBytes,
+  hostReplyCopies,
   readAheadBytesMax,
 } from "../../base/limits.ts";
 import type { ClientLink } from "../../node/clients/client.ts";
@@ -76,6 +78,7 @@ export class SpreadClient implements PlainClient, PipelineClient, Turns {
   private isClosed = false;
   /** Number of bytes that this client has added to the node's count of client memory. */
   private countedBytes = 0;
+  private replyBytesAtCron = -1;
 
   /** Opens a client. Returns undefined if there is no memory for it, or if its user is missing or disabled. */
   static open(shared: SharedParts, link: ClientLink, login?: Login): SpreadClient | undefined {
@@ -163,9 +166,16 @@ export class SpreadClient implements PlainClient, PipelineClient, Turns {
     if (!this.isClosed) this.shared.leaving.add(this);
   }
 
-  /** Called at each cron after the end of the input. A pause between two crons costs the client no write. */
-  reportLeft(): void {
-    for (const link of this.links.busy) link.reportLeft();
+  /**
+   * Called at each cron after the end of the input. A pause between two crons costs the client no write. `isCrowded`
+   * says that so many clients are in this state that they are probably gone, and must not keep others out.
+   */
+  reportLeft(isCrowded: boolean): void {
+    const { replyBytes } = this.home.client;
+    const isStalled = replyBytes === this.replyBytesAtCron && this.link.pendingBytes === 0;
+    this.replyBytesAtCron = replyBytes;
+    if (isCrowded && isStalled) this.out.closeAfterSending();
+    else for (const link of this.links.busy) link.reportLeft();
   }
 
   close(): void {
@@ -247,6 +257,12 @@ export class SpreadClient implements PlainClient, PipelineClient, Turns {
 
   endPieces(): void {
     this.out.endPieces();
+  }
+
+  /** The reply is copied as its buffer grows, and again when it is sent. */
+  hasRoomToJoin(bytes: number): boolean {
+    if (bytes <= forwardedSlackBytes) return true;
+    return bytes * hostReplyCopies <= this.shared.node.limits.roomBytes + this.joinedBytes;
   }
 
   reserve(bytes: number, isOwed = false): boolean {
@@ -404,7 +420,8 @@ export class SpreadClient implements PlainClient, PipelineClient, Turns {
     const { node } = this.shared;
     const { client } = this.home;
     const inputBytes = this.reader.length + this.dispatch.transaction.bytes;
-    const bytes = inputBytes + this.heldBytes;
+    const { requestBytes } = this.pipeline;
+    const bytes = inputBytes + requestBytes + this.heldBytes;
     if (bytes !== this.countedBytes) node.clients.memory.add(bytes - this.countedBytes);
     this.countedBytes = bytes;
     if (inputBytes > node.limits.queryBytesMax) {
@@ -414,7 +431,7 @@ export class SpreadClient implements PlainClient, PipelineClient, Turns {
       node.clients.drop(client);
       return;
     }
-    client.forwardedInputBytes = inputBytes;
+    client.forwardedInputBytes = inputBytes + requestBytes;
     if (this.heldBytes > 0 && this.heldBytes > this.replyRoom) node.limits.closeForOutput(client);
     else if (this.out.pendingBytes > 0) node.limits.checkOutput(client);
     else node.limits.checkMemory(client);

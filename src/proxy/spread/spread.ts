@@ -3,6 +3,7 @@
  * that owns its keys. This node is treated like any other owner. docs/contributing/forwarding.md describes the design.
  */
 
+import { leavingClientsMax } from "../../base/limits.ts";
 import type { BareNode } from "../../node/bare-node.ts";
 import type { ClientLink } from "../../node/clients/client.ts";
 import type { Login, PlainClient } from "../../node/clients/plain-client.ts";
@@ -11,6 +12,7 @@ import type { Owners } from "../owners/owners.ts";
 import { CallPool } from "./call-pool.ts";
 import { LateFlushes } from "./output.ts";
 import { Rules } from "./rules.ts";
+import { SharedFeeds } from "./shared-feeds.ts";
 import { SideLinks } from "./side-links.ts";
 import { type SharedParts, SpreadClient } from "./spread-client.ts";
 
@@ -27,6 +29,7 @@ export class Spread {
       shards: owners.shards,
       onEventsSet,
       calls: new CallPool(),
+      sharedFeeds: new SharedFeeds(node, owners),
       sideLinks: new SideLinks({ node, owners }),
       lateFlushes: new LateFlushes(node.system),
       rules: new Rules(node.commands),
@@ -65,7 +68,7 @@ export class Spread {
   cron(nowMs: number): void {
     const { clients, leaving } = this.parts;
     this.followOwners(nowMs);
-    for (const client of leaving) client.reportLeft();
+    for (const client of leaving) client.reportLeft(leaving.size > leavingClientsMax);
     if (nowMs - this.sweptMs < sweepEveryMs) return;
     this.sweptMs = nowMs;
     for (const client of clients) client.noteWaiting();

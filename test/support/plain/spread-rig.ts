@@ -162,6 +162,7 @@ export class SpreadRig {
       after: (ms: number, action: () => void) =>
         this.timers.push({ dueMs: this.nowMs + ms, action }),
     });
+    Object.defineProperty(node.diagnostics.memoryWatch, "budgetBytes", { value: 512 * 2 ** 20 });
     Object.defineProperty(this.queries, "ownersVersion", { get: () => this.owners.version });
     const queries = this.queries as unknown as ShardQueries;
     this.spread = new Spread(node, new Owners(node, queries, this.connect));

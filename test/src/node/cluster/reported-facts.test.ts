@@ -37,7 +37,7 @@ const fieldsByFact = {
   "isLoading,": "loading",
   "replication.linkUp": "master_link_status master_sync_in_progress",
   "replication.missingData": "replica_lacks_data",
-  "clients.size": "connected_clients connected_slaves cluster_connections",
+  "clients.connectionCount": "connected_clients connected_slaves cluster_connections",
   "typeOf(0, unfinishedKey)": "restore_is_unfinished",
   "appendOnly.isSyncSlow": "aof_pending_bio_fsync",
   "room.missingBytes": "aof_rewrite_missing_bytes",

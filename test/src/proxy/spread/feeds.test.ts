@@ -116,3 +116,47 @@ test("neither a new subscription nor each cron looks at all earlier ones", async
   await rig.pass(100);
   expect([rig.end("A").take(), looks]).toEqual([["ssubscribe a"], 1]);
 });
+
+/** Lets a further client join the feeds. The owners answer the check of its login. */
+async function join(reply = "*0\r\n") {
+  const other = rig.open();
+  rig.logins = "manual";
+  await rig.say(other, `SUBSCRIBE ${channel}`);
+  for (const id of ownerIds) {
+    await rig.answer(id, reply === "*0\r\n" ? "+OK\r\n*0\r\n" : reply);
+    await rig.answer(id, reply);
+  }
+  expect(other.say()).toContain("subscribe");
+  return other;
+}
+
+test("clients share a subscription, which ends with the last of them", async () => {
+  await listen();
+  const feed = rig.end("A");
+  const other = await join();
+  feed.reply(message);
+  expect([feed.take(), client.say(), other.say()]).toEqual([[], message, message]);
+  client.destroy();
+  feed.reply(message);
+  expect([feed.take(), other.say()]).toEqual([[], message]);
+  other.destroy();
+  expect(feed.isClosed).toBe(true);
+  await rig.expectNothingLeft();
+});
+
+test("a subscriber that does not read is closed alone", async () => {
+  await listen();
+  const feed = rig.end("A");
+  const other = await join();
+  client.pendingBytes = 33 * 1024 * 1024;
+  feed.reply(message + message);
+  expect([client.isClosed, other.say()]).toEqual([true, message + message]);
+});
+
+test("a client whose login an owner refuses does not join its feed", async () => {
+  await listen();
+  const feed = rig.end("A");
+  const other = await join("-WRONGPASS no\r\n");
+  feed.reply(message);
+  expect([client.say(), other.say()]).toEqual([message, ""]);
+});

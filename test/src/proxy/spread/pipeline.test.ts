@@ -3,11 +3,13 @@ import {
   forwardedBacklogBytesMax,
   forwardedFlushMsMax,
   forwardLossesMax,
+  movingCautionMs,
   repliesAheadBytesMax,
 } from "../../../../src/base/limits.ts";
 import { keyHashSlot } from "../../../../src/base/redis/hash-slot.ts";
 import {
   bulkOf,
+  commandOf,
   redirection,
   type SlowLink,
   SpreadRig,
@@ -92,7 +94,7 @@ test("a long reply leaves in pieces, and its link pauses until the client has re
   client.pendingBytes = 1;
   await rig.answer("A", large.slice(0, 50_000));
   expect([client.say(), rig.end("A").isPaused]).toEqual([large.slice(0, 50_000), true]);
-  expect(rig.node.clients.memory.bytes).toBe(0);
+  expect(rig.node.clients.memory.bytes).toBe(commandOf("LPOP", "a").length);
   client.drain();
   expect(rig.end("A").isPaused).toBe(false);
   await rig.answer("A", large.slice(50_000));
@@ -190,4 +192,24 @@ test("a command for a new owner waits for those that are on their way to the old
   expect(await rig.answer("B", ":1\r\n")).toEqual(["RPUSH a 1"]);
   expect(await rig.answer("B", ":2\r\n")).toEqual(["RPUSH a 2"]);
   expect(client.say()).toBe(":1\r\n:2\r\n");
+});
+
+test("a write may pass the refused part of an MSET that has another key", async () => {
+  await rig.say(client, "MSET {a}new 1 c 1", "INCR {a}old");
+  await rig.answer("C", "+OK\r\n");
+  await rig.answer("A", `${redirection("ASK", "a", "B")}:2\r\n`);
+  await rig.answer("B", "+OK\r\n+OK\r\n");
+  expect([client.say(), client.isClosed]).toEqual(["+OK\r\n:2\r\n", false]);
+});
+
+test("once a slot is known to move key by key, writes that may depend on each other go one at a time", async () => {
+  const renames = ["RENAME {a}1 {a}2", "RENAME {a}3 {a}4"];
+  await rig.say(client, "GET a");
+  await rig.answer("A", redirection("ASK", "a", "B"));
+  await rig.answer("B", "+OK\r\n:1\r\n");
+  await rig.say(client, ...renames);
+  for (const line of renames) expect(await rig.answer("A", "+OK\r\n")).toEqual([line]);
+  await rig.pass(movingCautionMs + 1, movingCautionMs + 1);
+  await rig.say(client, ...renames);
+  expect(rig.end("A").take()).toEqual(renames);
 });

@@ -1,6 +1,12 @@
 import { beforeEach, expect, test } from "bun:test";
-import { forwardedFlushMsMax, readAheadBytesMax } from "../../../../src/base/limits.ts";
-import { bulkOf, type SlowLink, SpreadRig } from "../../../support/plain/spread-rig.ts";
+import { replyTooLarge } from "../../../../assembly/abi.ts";
+import {
+  forwardedFlushMsMax,
+  forwardedInputBytesMax,
+  leavingClientsMax,
+  readAheadBytesMax,
+} from "../../../../src/base/limits.ts";
+import { bulkOf, commandOf, type SlowLink, SpreadRig } from "../../../support/plain/spread-rig.ts";
 
 // The keys a, b and c are at the owners A, B and C.
 let rig: SpreadRig;
@@ -138,7 +144,7 @@ test("half of a reply that must wait counts as the client's output", async () =>
   const [{ link }] = rig.node.clients;
   expect([link.pendingBytes, rig.node.clients.memory.bytes]).toEqual([
     value.length + 9,
-    value.length + 9,
+    value.length + 9 + 2 * commandOf("GET", "a").length,
   ]);
 });
 
@@ -149,4 +155,34 @@ test.each(["GET a", "DBSIZE"])("a fault in forwarding %s ends only its client", 
   };
   await rig.say(client, line);
   expect([client.isClosed, await rig.say(other, "PING")]).toEqual([true, "+PONG\r\n"]);
+});
+
+test("commands on their way count as memory, and their number shrinks when that is short", async () => {
+  const upload = (link: SlowLink) => {
+    link.sendText(commandOf("SET", "a", value).repeat(40));
+    return rig.settle().then(() => rig.end("A").take().length);
+  };
+  expect(await upload(client)).toBe(Math.ceil(forwardedInputBytesMax / value.length));
+  expect(rig.node.clients.memory.bytes).toBeGreaterThan(40 * value.length);
+  rig.node.clients.memory.add(rig.node.limits.shareBytes * 0.6);
+  expect(await upload(rig.open())).toBe(1);
+});
+
+test("a merged reply is refused if memory has no room for its copies", async () => {
+  const { clients, limits } = rig.node;
+  while (limits.roomBytes > 4_000_000) clients.memory.add(100_000);
+  await rig.say(client, `MGET ${"a ".repeat(40)}b`);
+  await rig.answer("A", `*1\r\n${bulkOf(value)}`.repeat(40));
+  await rig.answer("B", "*1\r\n$-1\r\n");
+  expect(client.say().slice(0, 200)).toBe(`-${replyTooLarge}\r\n`);
+});
+
+test("clients that give up on a frozen owner do not pile up", async () => {
+  for (let count = 0; count < 5 * leavingClientsMax; count++) {
+    const impatient = rig.open();
+    await rig.say(impatient, "SET a 1");
+    impatient.client.onInputEnd();
+  }
+  await rig.pass(200, 100);
+  expect(rig.node.clients.connectionCount).toBe(1 + leavingClientsMax);
 });
