@@ -246,7 +246,7 @@ export const tunnelProbeMs = 60_000;
 export const forwardedCallsFirst = 64;
 export const forwardedCallsMax = 1024;
 /** A client's next command waits while this many bytes of its commands are on their way. */
-export const forwardedInputBytesMax = 512 * 1024;
+export const forwardedInputBytesMax = 256 * 1024;
 /** About this many bytes are expected in reply to the commands of one client that are on their way. */
 export const forwardedWindowBytes = 4 * 1024 * 1024;
 /** A client is closed when this many bytes of replies wait for it, and another comes that cannot be fetched again. */
@@ -285,7 +285,7 @@ export const ownerDialsMax = 4;
  * A client that has left looks like one that has closed only its sending half. When more than this many of them await a
  * reply, those that got none since the last cron are closed.
  */
-export const leavingClientsMax = 64;
+export const leavingClientsMax = 32;
 /**
  * For this long after a sign that a slot moves key by key, no command can overtake another one that it may depend on.
  */

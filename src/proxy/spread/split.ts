@@ -16,6 +16,8 @@ export interface Joining {
   joinedBytes: number;
   /** Returns false if the node has no memory for a merged reply of this size. */
   hasRoomToJoin(bytes: number): boolean;
+  /** Reports that a merged reply of this size is no longer needed. */
+  noteGarbage(bytes: number): void;
   output(bytes: Uint8Array, start: number, end: number): void;
 }
 
@@ -121,6 +123,8 @@ function joiner(name: string, count: number, client: Joining): (reply: Uint8Arra
     else if (!client.hasRoomToJoin((values?.length ?? 0) + reply.length))
       failure ??= errorBytes(replyTooLarge);
     else values?.appendPart(reply, oneValueHeader.length, reply.length);
+    if (values !== undefined && (failure !== undefined || left === 1))
+      client.noteGarbage(values.length);
     if (failure !== undefined) values = undefined;
     client.joinedBytes = --left > 0 ? (values?.length ?? 0) : 0;
     if (left > 0) return;

@@ -14,6 +14,7 @@ import {
 } from "../../base/limits.ts";
 import type { ClientLink } from "../../node/clients/client.ts";
 import type { Login, PlainClient } from "../../node/clients/plain-client.ts";
+import { noteGarbage } from "../../node/system.ts";
 import { openLocal } from "../local-client.ts";
 import { isOutdated } from "../owners/login.ts";
 import type { Shard } from "../owners/shards.ts";
@@ -263,6 +264,10 @@ export class SpreadClient implements PlainClient, PipelineClient, Turns {
   hasRoomToJoin(bytes: number): boolean {
     if (bytes <= forwardedSlackBytes) return true;
     return bytes * hostReplyCopies <= this.shared.node.limits.roomBytes + this.joinedBytes;
+  }
+
+  noteGarbage(bytes: number): void {
+    noteGarbage(this.shared.node.system, bytes);
   }
 
   reserve(bytes: number, isOwed = false): boolean {
