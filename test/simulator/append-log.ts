@@ -195,6 +195,7 @@ export class AppendLog {
       engine: {
         usedMemory: 1,
         memoryBesideReplies: 1,
+        counters: { stat: () => 0 },
         journal: { length: 0, database: 0, forgetDatabase: ignore },
       },
       journal: {
