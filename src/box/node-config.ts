@@ -141,11 +141,7 @@ export function writeNodeConfig(
   const path = join(place.directory, configName(place));
   const copy = join(place.directory, DAMAGED_COPY);
   if (isDamaged) attempt(() => copyFileSync(path, copy));
-  if (share !== undefined)
-    writeIfChanged(
-      join(place.directory, SHARE_FILE),
-      toByteText(JSON.stringify(withJsonChecksum(share))),
-    );
+  if (share !== undefined) writeNodeShare(place, share);
   if (lines.join("\n") !== old?.join("\n")) writeConfig(place, lines);
   if (isDamaged)
     return `${path} was damaged and has been rewritten. Settings that you had added may be missing; see ${copy}`;
@@ -154,6 +150,12 @@ export function writeNodeConfig(
   // Only warn about the missing `appendonly yes`, and do not add it back. The node may have been running without it,
   // and would then load an outdated append-only file.
   return `${path} has lost "appendonly yes". Send CONFIG SET appendonly yes and CONFIG REWRITE to that node`;
+}
+
+/** Writes the file from which a node takes the shared users and settings at its start. */
+export function writeNodeShare(place: NodePlace, share: NodeShare): void {
+  const text = toByteText(JSON.stringify(withJsonChecksum(share)));
+  writeIfChanged(join(place.directory, SHARE_FILE), text);
 }
 
 function isDatabasesLine(line: string): boolean {

@@ -49,7 +49,13 @@ import { isDamaged, readBoxFile } from "./folder.ts";
 import { readTraces } from "./former.ts";
 import { takenSocketProblem } from "./local-access.ts";
 import { MemoryGauge } from "./memory.ts";
-import { defaultLines, storedUserNames, usableDatabases, writeNodeConfig } from "./node-config.ts";
+import {
+  defaultLines,
+  storedUserNames,
+  usableDatabases,
+  writeNodeConfig,
+  writeNodeShare,
+} from "./node-config.ts";
 import { loginOf, NodeLink } from "./node-link.ts";
 import type { BoxOptions, PlainSocket } from "./options.ts";
 import { rangesProblem } from "./port-clashes.ts";
@@ -165,6 +171,8 @@ export class BoxNodes {
    * is removed once the node is found to match this process.
    */
   private readonly adopted = new WeakMap<NodeProcess, "unchecked" | "outdated">();
+  /** The values from which `rewriteFiles` has last made the `redis.conf` of each process. */
+  private readonly writtenSources = new WeakMap<NodeProcess, unknown>();
   private record: BoxRecord | undefined;
   /** The box's local settings, as they were when they were last read without an error. */
   private own: OwnSettings = { values: {}, userNames: [] };
@@ -204,8 +212,11 @@ export class BoxNodes {
     return [...this.kept.values()].flatMap(({ link, answers }) => (answers ? link : []));
   }
 
-  /** Applies a new record of the box, and starts any nodes that it adds. The record must already be saved. */
-  follow(record: BoxRecord): void {
+  /**
+   * Applies a new record of the box, and starts any nodes that it adds. The record must already be saved. Returns the
+   * result of `readOwn`.
+   */
+  follow(record: BoxRecord): OwnSettings {
     const before = this.record?.nodeCount ?? 0;
     if (this.record === undefined) this.deleteRemoved();
     const isChanged =
@@ -240,10 +251,24 @@ export class BoxNodes {
       node.restarter.add(place);
       node.isNew = this.processes.has(place.port);
     }
-    if (!isChanged) return;
-    // Write the nodes' configuration now. Each start of a node writes it too, but the disk may be full by then.
-    for (const { place } of this.running)
-      attempt(() => writeNodeConfig(place, this.options, this.site, this.share, true));
+    if (isChanged) for (const process of this.running) attempt(() => this.rewriteFiles(process));
+    return isChanged ? this.withStoredUsers() : this.readOwn();
+  }
+
+  /**
+   * Writes a running node's configuration. Each start of a node writes it too, but the disk may be full by then. Shared
+   * users are not in `redis.conf`, so a change of only them leaves that file alone.
+   */
+  private rewriteFiles(process: NodeProcess): void {
+    const { options, site, share } = this;
+    const sources = [site, share?.settings, this.own.values];
+    if (share !== undefined && Bun.deepEquals(sources, this.writtenSources.get(process))) {
+      writeNodeShare(process.place, share);
+      return;
+    }
+    this.writtenSources.delete(process);
+    writeNodeConfig(process.place, options, site, share, true);
+    this.writtenSources.set(process, sources);
   }
 
   /**
@@ -251,7 +276,15 @@ export class BoxNodes {
    * configuration.
    */
   readOwn(): OwnSettings {
+    this.readSettings();
+    return this.withStoredUsers();
+  }
+
+  private readSettings(): void {
     this.own = ownSettings(this.directory, this.options) ?? this.own;
+  }
+
+  private withStoredUsers(): OwnSettings {
     const stored = [...this.kept.values()].flatMap(({ link }) => storedUserNames(link.place));
     return { ...this.own, userNames: [...this.own.userNames, ...stored] };
   }
@@ -271,8 +304,8 @@ export class BoxNodes {
 
   private renewShare(): void {
     const shared = this.record?.shared;
-    const { values } = this.readOwn();
-    this.share = shared && nodeShareOf(shared, defaultLines(this.site), values);
+    this.readSettings();
+    this.share = shared && nodeShareOf(shared, defaultLines(this.site), this.own.values);
   }
 
   async poll(): Promise<

@@ -1,6 +1,9 @@
 import { expect, spyOn, test } from "bun:test";
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
 import { atollVersion, previousRelease } from "../../../src/base/version.ts";
 import { DiskWatch } from "../../../src/box/disk.ts";
+import * as nodeConfig from "../../../src/box/node-config.ts";
 import { BoxNodes } from "../../../src/box/nodes.ts";
 import { defaultText } from "../../../src/config/directives.ts";
 import { Secret } from "../../../src/secret/secret.ts";
@@ -83,6 +86,34 @@ test("the disk is suspected once when a running node stops answering", async () 
     await nodes.poll();
   }
   expect(trouble.mock.calls.map(([, isSuspect]) => isSuspect)).toEqual([false, false, true, false]);
+});
+
+test("a change of users alone rewrites only the shared file of a running node", async () => {
+  const options = boxOptions("--port", String(freePorts(1)), "--bind", "127.0.0.1");
+  const nodes = new BoxNodes(options, newFolder(), {
+    serverCommand: () => ["sh", "-c", "exec sleep 600"],
+    secrets: () => [new Secret("a secret")],
+    print() {},
+    onNews() {},
+  });
+  await using _ = { [Symbol.asyncDispose]: () => nodes.stop() };
+  const record = { ...boxRecord(), nodeCount: 1 };
+  nodes.follow(record);
+  await until(() => nodes.running.length === 1);
+  using writes = spyOn(nodeConfig, "writeNodeConfig");
+  const texts = ["user ann on", "user bob on", "hz 20\nuser bob on"];
+  const read = (name: string) => readFileSync(join(nodes.running[0].place.directory, name), "utf8");
+  const results = texts.map((text, at) => {
+    const version = { number: at + 1, runId: "run" };
+    nodes.follow({ ...record, shared: { promised: version, version, text, editIds: [] } });
+    return [writes.mock.calls.length, JSON.parse(read("shared.json")).users[0][0]];
+  });
+  expect(results).toEqual([
+    [1, "ann"],
+    [1, "bob"],
+    [2, "bob"],
+  ]);
+  expect(read("redis.conf")).toContain("hz 20");
 });
 
 test.each([
