@@ -20,7 +20,7 @@ import { Keeper } from "../keeper/core.ts";
 import type { BoxLine, KeeperEffect, OperatorRequest, Outlook, Step } from "../keeper/effects.ts";
 import { CANNOT_HELP } from "../keeper/judge.ts";
 import { ownUsersBytesMax } from "../keeper/limits.ts";
-import type { Observation } from "../keeper/report.ts";
+import type { BoxReport, Observation } from "../keeper/report.ts";
 import { outdatedOptionsText } from "../keeper/reshape/record.ts";
 import { reshapingLines } from "../keeper/reshape/texts.ts";
 import { type BoxRecord, soleVoterOf } from "../keeper/site.ts";
@@ -36,6 +36,7 @@ import { foundingDatabases } from "./databases.ts";
 import { Executable } from "./executable.ts";
 import { findTwin, hearMajority, type Twin, twinAmong } from "./first-calls.ts";
 import { RecordStore, rejoinText } from "./folder.ts";
+import { FreshPoll } from "./fresh-poll.ts";
 import { LogTrimmer } from "./logs.ts";
 import { memoryLines } from "./memory.ts";
 import { BoxNodes } from "./nodes.ts";
@@ -66,9 +67,9 @@ const RETRY_MS = 1_000;
 /** An event can start the next round early, but rounds are at least this far apart. */
 const PAUSE_MS_MIN = 10;
 /**
- * After a heartbeat-only rest, the box refreshes its data before it answers. These limits bound how long a call from
- * another box waits for a poll of the local nodes, and how long a command-line tool waits for a whole round. Without
- * them, an unresponsive node or box would make this box seem unresponsive too.
+ * After a heartbeat-only rest or a new shared configuration, the box refreshes its data before it answers. These limits
+ * bound how long a call from another box waits for a poll of the local nodes, and how long a command-line tool waits
+ * for a whole round. Without them, an unresponsive node or box would make this box seem unresponsive too.
  */
 const FRESH_POLL_MS_MAX = 200;
 const FRESH_ROUND_MS_MAX = 500;
@@ -103,11 +104,13 @@ export class Box {
   private news = Promise.withResolvers<void>();
   /** Resolves when the next round to start has ended, or when the box stops. */
   private nextRound = Promise.withResolvers<void>();
+  private readonly freshPoll = new FreshPoll();
+  /** Set between two rounds, unless the box rests. `poll` is a poll of the nodes that is running meanwhile. */
+  private pause: { poll?: Promise<void> | undefined } | undefined;
   /**
-   * Both are set when a heartbeat-only rest begins. `freshPoll` resolves after the next poll of the local nodes, and
-   * `freshRound` after the next full round. Until then, the box's figures may be out of date.
+   * Set when a heartbeat-only rest begins or a call brings a new configuration, and resolves after the next full round.
+   * Until then, the figures for the tools may be out of date.
    */
-  private freshPoll: PromiseWithResolvers<void> | undefined;
   private freshRound: Promise<void> | undefined;
 
   constructor(
@@ -152,7 +155,10 @@ export class Box {
     this.uplink.follow(record?.shared?.text ?? "");
     this.desk = new ShareDesk(this.keeper, {
       readOwn: () => this.nodes.readOwn(),
-      onNews: () => this.news.resolve(),
+      begin: (effects) => {
+        this.perform(effects);
+        this.news.resolve();
+      },
       runRound: () => this.runRound(),
       log: (text) => this.output.log(text),
     });
@@ -233,10 +239,9 @@ export class Box {
     const outdated = outdatedOptionsText(record.site, this.start.options.shape);
     if (outdated !== undefined && outdated !== this.outdatedOptions) this.output.log(outdated);
     this.outdatedOptions = outdated;
-    this.nodes.follow(record);
+    const own = this.nodes.follow(record);
     this.backups.follow(record);
     this.uplink.follow(record.shared?.text ?? "");
-    const own = this.nodes.readOwn();
     this.keeper.ownDirectives = Object.keys(own.values);
     const userNames = [...new Set(own.userNames)];
     this.keeper.ownUsers = userNames.join().length < ownUsersBytesMax ? userNames : undefined;
@@ -267,11 +272,7 @@ export class Box {
       port: options.port,
       ...(options.bind !== undefined && { bind: options.bind }),
       secrets: () => secrets.secrets,
-      beforeAnswer: (report) => {
-        if (this.keeper.isWokenBy(report, performance.now())) this.news.resolve();
-        const poll = this.keeper.rest.isResting ? undefined : this.freshPoll;
-        return poll && atMost(poll.promise, FRESH_POLL_MS_MAX);
-      },
+      beforeAnswer: (report) => this.beforeAnswer(report),
       onHeartbeat: (runId, wallMs, ownIp) =>
         this.keeper.onHeartbeat(runId, wallMs, performance.now(), ownIp),
       onLoss: () => {
@@ -288,6 +289,32 @@ export class Box {
     if (typeof peers === "string") return peers;
     this.peers = peers;
     return undefined;
+  }
+
+  /** Acts on a call from another box. Returns what the answer must wait for, if anything. */
+  private beforeAnswer(caller: BoxReport): Promise<void> | undefined {
+    const { keeper, freshPoll } = this;
+    if (keeper.isWokenBy(caller, performance.now())) this.news.resolve();
+    const { effects, next } = keeper.learnFromCall(caller);
+    this.perform(effects);
+    if (next !== undefined && this.obstacle === undefined) this.passOnConfig(next);
+    const poll = keeper.rest.isResting ? undefined : freshPoll.awaited;
+    return poll && atMost(poll, FRESH_POLL_MS_MAX);
+  }
+
+  /** Tells the nodes and polls them, so that the answer to the proposing box already shows that they have followed. */
+  private passOnConfig(next: "poll" | "round"): void {
+    const { pause } = this;
+    this.tellNodes();
+    this.freshPoll.demand();
+    this.freshRound = this.nextRound.promise;
+    if (next === "round" || pause === undefined || pause.poll !== undefined) {
+      this.news.resolve();
+      return;
+    }
+    pause.poll = this.poll(undefined).then(() => {
+      pause.poll = undefined;
+    });
   }
 
   private checkRecord(nowMs: number): void {
@@ -316,7 +343,7 @@ export class Box {
     }
     if (this.obstacle === undefined) await this.round();
     thisRound.resolve();
-    this.freshRound = undefined;
+    if (this.freshRound === thisRound.promise) this.freshRound = undefined;
     if (this.ending !== undefined) return;
     this.hasPolled = true;
     this.tellNodes();
@@ -332,13 +359,17 @@ export class Box {
     ]);
     if (this.keeper.rest.isResting && this.peers) return await this.rest(this.peers, collect);
     const timer = setTimeout(news.resolve, this.obstacle ? RETRY_MS : this.keeper.pauseMs);
+    this.pause = {};
     await Promise.all([news.promise, Bun.sleep(PAUSE_MS_MIN)]);
     clearTimeout(timer);
+    const { poll } = this.pause;
+    this.pause = undefined;
+    await poll;
   }
 
   private async rest(peers: Peers, collect: (nowMs: number) => void): Promise<void> {
     const { keeper, nodes, news } = this;
-    this.freshPoll = Promise.withResolvers<void>();
+    this.freshPoll.demand();
     this.freshRound = this.nextRound.promise;
     const housekeep = (nowMs: number): boolean => {
       collect(nowMs);
@@ -380,21 +411,24 @@ export class Box {
   private async round(): Promise<void> {
     const { keeper, ended } = this;
     this.ended = undefined;
+    await this.poll(ended);
+    const report = keeper.call(performance.now());
+    const answers = (await this.peers?.call(keeper.contacts(), report)) ?? [];
+    this.silences = answers.flatMap((answer) => ("silence" in answer ? answer.silence : []));
+    if (this.ending === undefined) this.perform(keeper.round(answers, performance.now()));
+  }
+
+  private async poll(ended: Observation["ended"]): Promise<void> {
+    const { keeper } = this;
+    this.freshPoll.begin();
     const seen = await this.nodes.poll();
     const wallOffsetMs = Date.now() - performance.now();
     const memory = this.nodes.memory.poll(["healthy", "idle"].includes(keeper.outlook.state));
     const isSmall = keeper.record && soleVoterOf(keeper.record.site);
     const outerIp = isSmall && firstOuterIp();
     keeper.observe({ ...seen, outerIp, ...memory, wallOffsetMs, ended });
-    if (this.freshPoll !== undefined) keeper.rest.onFirstPoll(performance.now());
-    this.freshPoll?.resolve();
-    this.freshPoll = undefined;
-    // Include the clock in calls, although only answers need it. Calls and answers then have the same byte layout, and
-    // share one entry in the receiver's cache of decoded reports.
-    const report = { ...keeper.report(), clock: keeper.clock.reading(performance.now()) };
-    const answers = (await this.peers?.call(keeper.contacts(), report)) ?? [];
-    this.silences = answers.flatMap((answer) => ("silence" in answer ? answer.silence : []));
-    if (this.ending === undefined) this.perform(keeper.round(answers, performance.now()));
+    if (this.freshPoll.awaited !== undefined) keeper.rest.onFirstPoll(performance.now());
+    this.freshPoll.end();
   }
 
   /** Returns true if the secret file has changed. */
@@ -543,7 +577,9 @@ export class Box {
     operatorRequest: OperatorRequest | undefined,
     request?: ShareRequest,
   ): Promise<ControlReply> {
-    if (this.keeper.rest.isResting) this.news.resolve();
+    // A round that has already begun needs no second one.
+    if (this.keeper.rest.isResting || this.freshRound === this.nextRound.promise)
+      this.news.resolve();
     if (this.freshRound !== undefined) await atMost(this.freshRound, FRESH_ROUND_MS_MAX);
     const outcome = operatorRequest && (await this.grant(operatorRequest));
     const share = request && (await this.desk.answer(request));

@@ -3,9 +3,9 @@
  * the I/O. All boxes derive the same next step from each other's reports. The box that must perform it first obtains
  * the turn, a site-wide lock (`turn.ts`).
  *
- * In one round, the box passes the state of its nodes to `observe`, sends the `report` to all `contacts`, and passes
+ * In one round, the box passes the state of its nodes to `observe`, sends its `call` to all `contacts`, and passes
  * their answers to `round`. The next round begins after `pauseMs` or, in a healthy site, when a heartbeat-only rest
- * ends (`rest.ts`). `onCall` and `submit` may be called at any time.
+ * ends (`rest.ts`). `learnFromCall`, `onCall`, `edit` and `submit` may be called at any time.
  *
  * A box without a stored record only searches for its site (`founding.ts`). Once it has a record it is a member, and
  * never founds a site again (`membership.ts`). Between the two, it may have to wait for its admission (`admission.ts`).
@@ -61,7 +61,7 @@ import type { ReshapePreview } from "./reshape/preview.ts";
 import { requestReshape, shapeStatus } from "./reshape/request.ts";
 import { advanceReshaping } from "./reshape/stages.ts";
 import { type QuietRound, Rest } from "./rest.ts";
-import { type ConfigChange, ConfigEditor } from "./shared-config.ts";
+import { type ConfigChange, ConfigEditor, isSpreading } from "./shared-config.ts";
 import {
   compareVersions,
   isNewerConfig,
@@ -151,6 +151,16 @@ export class Keeper {
     return this.record?.shared ?? noConfig;
   }
 
+  /**
+   * The membership, if it may change between two rounds. Before the first round it may not, because a saved record
+   * starts the nodes.
+   */
+  private get member(): Membership | undefined {
+    const { stage } = this;
+    if (stage instanceof Founding || this.survey === undefined) return undefined;
+    return stage.record.isApplicant || stage.own.state === "gone" ? undefined : stage;
+  }
+
   private get wallMs(): number {
     return this.roundMs + (this.seen.wallOffsetMs ?? 0);
   }
@@ -190,13 +200,33 @@ export class Keeper {
   }
 
   /** Begins a change of the shared configuration. A later "edited" effect reports the outcome. */
-  edit(change: ConfigChange, nowMs: number): { id: string } | { refusal: string } {
-    if (this.record === undefined || this.record.isApplicant) return { refusal: NOT_JOINED };
+  edit(
+    change: ConfigChange,
+    nowMs: number,
+  ): { id: string; effects: KeeperEffect[] } | { refusal: string } {
+    const { record: before, member, survey, editor } = this;
+    if (before === undefined || before.isApplicant) return { refusal: NOT_JOINED };
     this.rest.end();
-    const id = this.editor.add(change, nowMs);
-    return id === undefined
-      ? { refusal: "too many configuration changes are waiting; try again shortly" }
-      : { id };
+    const id = editor.add(change, nowMs);
+    if (id === undefined)
+      return { refusal: "too many configuration changes are waiting; try again shortly" };
+    // In a run of changes, the round that has ended the last one already shows whether another box comes first.
+    if (member !== undefined && survey !== undefined && nowMs - this.roundMs <= busyPauseMs)
+      member.setShared(editor.begin(member.shared, survey, nowMs));
+    return { id, effects: this.saving(before) };
+  }
+
+  /**
+   * Takes over a higher promise or a newer shared configuration from a call. The box must perform the effects before it
+   * answers. It passes a new configuration to its nodes at once, and `next` says how it finds out that they have it. In
+   * a healthy site, a poll of the nodes for `observe` is enough, so a run of changes shares the usual rounds.
+   */
+  learnFromCall(caller: BoxReport): { effects: KeeperEffect[]; next?: "poll" | "round" } {
+    const { record: before, shared } = this;
+    this.member?.learnConfigOfCaller(caller);
+    const effects = this.saving(before);
+    if (this.shared.version === shared.version) return { effects };
+    return { effects, next: this.outlook.state === "healthy" ? "poll" : "round" };
   }
 
   observe(observation: Observation): void {
@@ -274,6 +304,20 @@ export class Keeper {
   }
 
   /**
+   * Returns the report with which this box calls the others. It includes the clock, although only answers need it. Calls
+   * and answers then have the same byte layout, and share one entry in the receiver's cache of decoded reports.
+   */
+  call(nowMs: number): BoxReport {
+    return this.message(this.editor.offersContent, nowMs);
+  }
+
+  private message(hasContent: boolean, nowMs: number): BoxReport {
+    const { text, editIds } = this.shared;
+    const shared = { ...this.sharedReport, ...(hasContent && { content: { text, editIds } }) };
+    return { ...this.report(), shared, clock: this.clock.reading(nowMs) };
+  }
+
+  /**
    * Handles a call from another box, and returns the report to answer with. `ip` is the caller's address, and `ownIp`
    * is the local address that it dialled.
    */
@@ -281,15 +325,8 @@ export class Keeper {
     this.hear(caller, ip, nowMs, ownIp);
     const knownMs = Math.max(this.roundMs, this.rest.nodesConfirmedMs);
     const isStale = this.survey !== undefined && nowMs - knownMs > staleMs;
-    const { version, text, editIds } = this.shared;
-    const isBehind = compareVersions(version, caller.shared.version) > 0;
-    const shared = { ...this.sharedReport, ...(isBehind && { content: { text, editIds } }) };
-    return {
-      ...this.report(),
-      shared,
-      clock: this.clock.reading(nowMs),
-      ...(isStale && { isStale }),
-    };
+    const isBehind = compareVersions(this.shared.version, caller.shared.version) > 0;
+    return { ...this.message(isBehind, nowMs), ...(isStale && { isStale }) };
   }
 
   /** Handles a call from a box whose release is too old. It may belong to the site that this box has lost. */
@@ -606,7 +643,7 @@ export class Keeper {
     else if (!this.settings.isWitness && this.backups.beginsCheck(nowMs))
       effects.push({ kind: "checkBackup" });
     this.uplink.round(survey, nowMs);
-    this.health = healthOf(survey, this.backups);
+    this.renewHealth(survey);
     // Do not update our member entry while the disk is failing. A box that cannot save a change to its own entry has
     // to stop answering the others.
     if (this.seen.diskTrouble === undefined) {
@@ -622,6 +659,7 @@ export class Keeper {
     if (membership.site.isDurableByDefault && !site.isDurable)
       effects.push({ kind: "log", text: BECOMES_DURABLE });
     if (!site.wasWhole && isWhole(survey)) membership.merge({ ...membership.site, wasWhole: true });
+    const learnedConfig = membership.shared;
     effects.push(...this.share(membership, survey, nowMs));
     const { outlook, due } = this.judge.judge(survey, this.health, nowMs);
     this.outlook = outlook;
@@ -647,7 +685,23 @@ export class Keeper {
     const isElecting = this.judge.settlesInMs > 0 && survey.deaths.length > 0;
     const isBusy = isElecting || ["working", "forming"].includes(this.outlook.state);
     this.pauseMs = Math.min(idleMs, isUrgent ? urgentPauseMs : isBusy ? busyPauseMs : idleMs);
+    // Our own ballot has made a step, and the next call is all that it needs for the following one.
+    if (membership.shared !== learnedConfig) this.pauseMs = 0;
     return effects;
+  }
+
+  /**
+   * A change of the configuration that is on its way to the nodes does not put a healthy site at risk. Each change would
+   * otherwise alter the verdict twice, and set off further rounds on all boxes.
+   */
+  private renewHealth(survey: Survey): void {
+    const health = healthOf(survey, this.backups);
+    const isPassing =
+      this.health.level === "healthy" &&
+      health.causes.length === 1 &&
+      health.causes[0]?.code === "config-behind" &&
+      isSpreading(survey);
+    this.health = isPassing ? { ...this.health, notes: health.notes } : health;
   }
 
   private share(membership: Membership, survey: Survey, nowMs: number): KeeperEffect[] {

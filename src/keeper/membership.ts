@@ -73,7 +73,11 @@ export class Membership {
   private trusted(answers: readonly Answer[]): BoxReport[] {
     return answers
       .flatMap((answer) => ("report" in answer ? answer.report : []))
-      .filter((report) => report.site?.id === this.site.id && !isOutranked(this.site, report));
+      .filter((report) => this.trusts(report));
+  }
+
+  private trusts(report: BoxReport): boolean {
+    return report.site?.id === this.site.id && !isOutranked(this.site, report);
   }
 
   get shared(): SharedConfig {
@@ -93,6 +97,12 @@ export class Membership {
   learnConfig(answers: readonly Answer[]): void {
     const reports = this.trusted(answers).map(({ shared }) => shared);
     this.setShared(reports.reduce(learned, this.shared));
+  }
+
+  /** A caller that knows of another recovery is left to the next round, which merges the records first. */
+  learnConfigOfCaller(caller: BoxReport): void {
+    if (this.trusts(caller) && recoveryRankOf(caller.site) === recoveryRankOf(this.site))
+      this.setShared(learned(this.shared, caller.shared));
   }
 
   setState(id: string, state: Member["state"]): void {

@@ -11,6 +11,10 @@
  * Any two majorities overlap, so each configuration contains all changes that were confirmed with an earlier version.
  * That is why a box may accept the latest configuration from any other box. An unconfirmed change may appear and then
  * vanish again.
+ *
+ * A box learns promises and configurations from the calls that it gets, as well as from the answers to its own. It
+ * saves them before it answers, so the first call after step 1 or 2 already brings the majority. A box that misses that
+ * call, or whose release learns only from answers, fetches the news in a round of its own.
  */
 import { assert } from "../base/assert.ts";
 import {
@@ -58,6 +62,7 @@ export class ConfigEditor {
   private ballot: ConfigVersion | undefined;
   private count = 0;
   private retryMs = 0;
+  private hasWritten = false;
 
   constructor(private readonly runId: string) {}
 
@@ -67,6 +72,14 @@ export class ConfigEditor {
 
   get isProposing(): boolean {
     return this.ballot !== undefined;
+  }
+
+  /**
+   * True for the one round after this box has written a configuration. Later calls leave the text out, because it may
+   * be large, and a box that still lacks it asks for it.
+   */
+  get offersContent(): boolean {
+    return this.hasWritten;
   }
 
   /** Queues a change. Returns its ID, or undefined if the queue is full. */
@@ -83,6 +96,7 @@ export class ConfigEditor {
    */
   advance(own: SharedConfig, survey: Survey, nowMs: number): SharedConfig {
     const { ballot } = this;
+    this.hasWritten = false;
     const open = this.edits.filter(({ isConfirmed }) => !isConfirmed);
     const reports = survey.boxes.map(({ member, report }) => ({ ...report.shared, member }));
     if (open.length === 0) this.ballot = this.ticket = undefined;
@@ -98,14 +112,18 @@ export class ConfigEditor {
       );
       const notNewer = backers.filter(({ version }) => compareVersions(version, own.version) <= 0);
       const equal = backers.filter(({ version }) => compareVersions(version, own.version) === 0);
-      if (compareVersions(own.version, ballot) < 0)
-        return survey.isMajority(notNewer) ? written(own, open, nowMs) : own;
+      if (compareVersions(own.version, ballot) < 0) {
+        this.hasWritten = survey.isMajority(notNewer);
+        return this.hasWritten ? written(own, open, nowMs) : own;
+      }
       if (survey.isMajority(equal)) this.confirm(open, ballot, nowMs);
     }
     return own;
   }
 
-  private begin(own: SharedConfig, survey: Survey, nowMs: number): SharedConfig {
+  /** Begins a ballot, unless one is open or another box comes first. Returns this box's new state. */
+  begin(own: SharedConfig, survey: Survey, nowMs: number): SharedConfig {
+    if (this.isProposing) return own;
     const ticket = survey.isMajority() ? (this.ticket ?? own.promised.number) : undefined;
     this.ticket = ticket;
     if (ticket === undefined || nowMs < this.retryMs) return own;
@@ -113,6 +131,7 @@ export class ConfigEditor {
     const mustWait = survey.boxes.some(
       ({ report: { shared, runId, isStale } }) =>
         !isStale &&
+        runId !== this.runId &&
         shared.ticket !== undefined &&
         (shared.isProposing || compareVersions({ number: shared.ticket, runId }, place) < 0),
     );
@@ -149,6 +168,22 @@ export class ConfigEditor {
       };
     });
   }
+}
+
+/**
+ * Returns true if this box's configuration still awaits its confirmation, and no node lacks more than that one change.
+ * Nobody has been told yet that the change is in effect.
+ */
+export function isSpreading({ own, boxes, nodes }: Survey): boolean {
+  const { version } = own.shared;
+  const writer = boxes.find(({ report }) => report.runId === version.runId)?.report.shared;
+  if (writer === undefined) return false;
+  // The writer's answer may be older than its call that has brought us the configuration.
+  const isUnconfirmed =
+    compareVersions(writer.version, version) < 0 ||
+    (writer.isProposing === true && compareVersions(writer.promised, version) === 0);
+  const numbers = nodes.map(({ site }) => Number.parseInt(site.configVersion ?? "0", 10));
+  return isUnconfirmed && numbers.every((number) => number >= version.number - 1);
 }
 
 function written(own: SharedConfig, edits: readonly Edit[], nowMs: number): SharedConfig {

@@ -151,10 +151,12 @@ export class Callers {
     this.keepProven(caller);
     const ready = this.settings.beforeAnswer?.(report);
     if (ready === undefined) this.answer(caller, report);
-    else void ready.then(() => caller.socket.data && this.answer(caller, report));
+    else void ready.then(() => this.answer(caller, report));
   }
 
   private answer(caller: Caller, report: BoxReport): void {
+    // The link may have closed meanwhile, for example because the box could not save what it has learned from this call.
+    if (caller.socket.data === undefined) return;
     caller.channel.send(this.settings.onCall(report, caller.ip, caller.ownIp));
     const isFirst = caller.runId === undefined;
     caller.runId = report.runId;

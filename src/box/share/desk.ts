@@ -6,6 +6,7 @@
 import { resolve } from "node:path";
 import { backupDefaults } from "../../keeper/backup-plan.ts";
 import type { Keeper } from "../../keeper/core.ts";
+import type { KeeperEffect } from "../../keeper/effects.ts";
 import type { ConfigChange, EditEnd } from "../../keeper/shared-config.ts";
 import { versionName } from "../../keeper/shared-state.ts";
 import type { ShareReply, ShareRequest } from "../../resp/site-instructions.ts";
@@ -20,7 +21,8 @@ import { answerShare } from "./requests.ts";
 
 interface DeskModules {
   readOwn(): OwnSettings;
-  onNews(): void;
+  /** Performs the effects, and starts a round of the keeper. */
+  begin(effects: readonly KeeperEffect[]): void;
   /** Starts a round of the keeper, and resolves when it has ended. */
   runRound(): Promise<void>;
   log(text: string): void;
@@ -110,7 +112,7 @@ export class ShareDesk {
   private edit(change: ConfigChange): Promise<string | undefined> {
     const begun = this.keeper.edit(change, performance.now());
     if ("refusal" in begun) return Promise.resolve(begun.refusal);
-    this.modules.onNews();
+    this.modules.begin(begun.effects);
     return new Promise((resolve) => this.waiting.set(begun.id, resolve));
   }
 

@@ -3,12 +3,13 @@ import { expect, test } from "bun:test";
 import { appendFileSync, mkdirSync, readFileSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { sha1Hex } from "../../../src/base/hashes/sha1.ts";
+import { idlePauseMs } from "../../../src/keeper/limits.ts";
 import { RespClient } from "../../support/clients/resp-client.ts";
 import { scaled } from "../../support/run/machine-speed.ts";
 import { freePorts } from "../../support/run/ports.ts";
 import { until } from "../../support/servers/server.ts";
 import { SITE_TIMEOUT_MS, TestSite } from "../../support/site/site.ts";
-import type { TestBox } from "../../support/site/site-box.ts";
+import type { BoxNode, TestBox } from "../../support/site/site-box.ts";
 import { untilStatus } from "./scenarios.ts";
 
 function apply(box: TestBox, text: string) {
@@ -112,6 +113,32 @@ test(
       readFileSync(record, "utf8").includes("secret-word"),
       statSync(record).mode & 0o77,
     ]).toEqual([false, 0]);
+  },
+  SITE_TIMEOUT_MS,
+);
+
+/** Returns how often the box of this node has polled it. */
+async function pollCount(node: BoxNode): Promise<number> {
+  const info = String(await node.must("INFO", "commandstats"));
+  return Number(/cmdstat_cluster\|getslotmigrations:calls=(\d+)/.exec(info)[1]);
+}
+
+test(
+  "each user of a run is on all nodes at once, after few polls",
+  async () => {
+    await using site = await TestSite.create({ args: ["--shards", "1"], nodeTimeoutMs: "default" });
+    await site.found();
+    const [first, second, third] = site.members;
+    const userCount = 20;
+    const before = { polls: await pollCount(second), atMs: Date.now() };
+    for (let at = 0; at < userCount; at++) {
+      await first.must("ACL", "SETUSER", `u${at}`, "on", "nopass", "+ping");
+      for (const node of [second, third])
+        expect(await node.must("ACL", "DRYRUN", `u${at}`, "PING")).toBe("OK");
+    }
+    const usualRounds = (Date.now() - before.atMs) / idlePauseMs;
+    const polls = (await pollCount(second)) - before.polls;
+    expect(polls - usualRounds).toBeLessThan(2 * userCount);
   },
   SITE_TIMEOUT_MS,
 );

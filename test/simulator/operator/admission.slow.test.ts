@@ -171,8 +171,7 @@ test("a replica that is not elected is promoted as advised", async () => {
 });
 
 function setText(box, text) {
-  box.keeper.edit(() => text, box.clockMs);
-  box.heartbeats.wake("a request");
+  box.edit(() => text);
   box.world.until("the text is stored", 10_000, () => box.keeper.shared.text === text);
   box.world.run(1000);
 }

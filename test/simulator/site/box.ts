@@ -3,8 +3,15 @@
 import { unreachable } from "../../../src/base/assert.ts";
 import { Keeper } from "../../../src/keeper/core.ts";
 import type { KeeperEffect, OperatorRequest, Step } from "../../../src/keeper/effects.ts";
-import type { AbsentNode, Answer, BoxSettings, Observation } from "../../../src/keeper/report.ts";
-import type { EditEnd } from "../../../src/keeper/shared-config.ts";
+import type {
+  AbsentNode,
+  Answer,
+  BoxReport,
+  BoxSettings,
+  Observation,
+} from "../../../src/keeper/report.ts";
+import type { ConfigChange, EditEnd } from "../../../src/keeper/shared-config.ts";
+import { versionName } from "../../../src/keeper/shared-state.ts";
 import type { BoxRecord } from "../../../src/keeper/site.ts";
 import { isSoleVoter, startingVoterOf } from "../../../src/keeper/small/growth.ts";
 import type { Machine } from "../network.ts";
@@ -19,6 +26,8 @@ export const plentyBytes = 2 ** 34;
 /** The longest times for a check of the nodes, for a command, and until a node's process answers. */
 const pollMaxMs = 100;
 const commandMaxMs = 30;
+/** How long an answer waits for a poll of the nodes. */
+const freshPollMaxMs = 200;
 export const nodeStartMaxMs = 200;
 
 export class SimBox implements Box {
@@ -45,6 +54,13 @@ export class SimBox implements Box {
   answers: readonly Answer[] = [];
   /** It has left the site, and nobody starts it again. */
   hasEnded = false;
+  /** As in release 0.5.0, it learns of the shared configuration only from the answers to its own calls. */
+  learnsOnlyFromAnswers = false;
+  readonly work = { rounds: 0, polls: 0, saves: 0 };
+  /** The answers that wait for the next poll. */
+  private readonly waitingAnswers: (() => void)[] = [];
+  /** True during a poll between two rounds. */
+  private isPolling = false;
   private ended: Observation["ended"];
   private readonly starting = new Set<number>();
   private clockOffsetMs = 0;
@@ -94,7 +110,7 @@ export class SimBox implements Box {
     this.heartbeats = new Heartbeats(world, this, this.keeper);
     world.options.sabotage?.(this.keeper);
     this.startNodes();
-    this.poll(this.keeper);
+    this.beginRound(this.keeper);
   }
 
   /** The process ends with its nodes. */
@@ -107,6 +123,7 @@ export class SimBox implements Box {
     this.step = undefined;
     this.ended = undefined;
     this.endPause = undefined;
+    this.isPolling = false;
     this.starting.clear();
     for (const node of this.nodes) node.crash();
   }
@@ -171,6 +188,44 @@ export class SimBox implements Box {
     return refusal;
   }
 
+  /** Returns the ID of the change, unless it is refused. */
+  edit(change: ConfigChange): string | undefined {
+    const begun = this.keeper?.edit(change, this.clockMs);
+    if (begun === undefined || "refusal" in begun) return undefined;
+    this.perform(begun.effects);
+    this.heartbeats?.wake("a request");
+    this.onNews();
+    return begun.id;
+  }
+
+  beforeAnswer(caller: BoxReport, answer: () => void): void {
+    const { keeper } = this;
+    if (keeper?.isWokenBy(caller, this.clockMs)) this.heartbeats?.wake("a call");
+    const learned = this.learnsOnlyFromAnswers ? undefined : keeper?.learnFromCall(caller);
+    this.perform(learned?.effects ?? []);
+    if (learned?.next === undefined || this.keeper === undefined) {
+      answer();
+      return;
+    }
+    let isAnswered = false;
+    const answerOnce = (): void => {
+      if (isAnswered) return;
+      isAnswered = true;
+      answer();
+    };
+    this.waitingAnswers.push(answerOnce);
+    this.world.after(freshPollMaxMs, answerOnce);
+    this.tell(keeper);
+    if (learned.next === "round" || this.endPause === undefined || this.isPolling) {
+      this.onNews();
+      return;
+    }
+    this.isPolling = true;
+    this.poll(keeper, undefined, () => {
+      this.isPolling = false;
+    });
+  }
+
   /** Runs an action after this time, unless the process ends before. */
   later(delayMs: number, action: () => void): void {
     const { keeper } = this;
@@ -206,6 +261,7 @@ export class SimBox implements Box {
         if (known === undefined) nodes.push(node);
         if (node.isDamaged) return;
         node.options = { ...node.options, isDurable: this.record.site.isDurable };
+        node.configVersion = versionName(this.keeper.shared.version);
         node.start();
         const voterId = startingVoterOf(this.record);
         if (voterId !== undefined) node.tell({ voterIds: [voterId], isUnfit: false });
@@ -214,9 +270,18 @@ export class SimBox implements Box {
     }
   }
 
-  private poll(keeper: Keeper): void {
+  private beginRound(keeper: Keeper): void {
+    const { ended } = this;
+    this.ended = undefined;
     this.hasNews = false;
     this.endPause = undefined;
+    this.work.rounds++;
+    this.poll(keeper, ended, () => this.callAll(keeper));
+  }
+
+  private poll(keeper: Keeper, ended: Observation["ended"], then: () => void): void {
+    this.work.polls++;
+    const answers = this.waitingAnswers.splice(0);
     const nodes = this.ports.flatMap((port) => this.nodeAt(port)?.poll() ?? []);
     const absent = this.ports
       .filter((port) => !nodes.some((node) => node.port === port))
@@ -226,12 +291,11 @@ export class SimBox implements Box {
         const death = this.nodes.find((node) => node.port === port && !node.up)?.death;
         return { port, reason: this.starting.has(port) ? "starting" : "down", damage, death };
       });
-    const { ended, freeBytes, diskTrouble, wallOffsetMs } = this;
+    const { freeBytes, diskTrouble, wallOffsetMs } = this;
     const changeCount = this.nodes.reduce((sum, node) => sum + node.changeCount, 0);
     for (const node of this.nodes) this.heartbeats?.hear(node, node.beatMs);
     const memory = { totalBytes: this.memoryBytes, swapBytes: 0 };
     this.world.rules.checkMemory(this);
-    this.ended = undefined;
     this.later(this.world.prng.below(pollMaxMs), () => {
       keeper.observe({
         nodes,
@@ -243,13 +307,14 @@ export class SimBox implements Box {
         changeCount,
         ended,
       });
-      this.callAll(keeper);
+      for (const answer of answers) answer();
+      then();
     });
   }
 
   private callAll(keeper: Keeper): void {
     const contacts = keeper.contacts();
-    const report = { ...keeper.report(), clock: keeper.clock.reading(this.clockMs) };
+    const report = keeper.call(this.clockMs);
     const answers: Answer[] = [];
     let awaited = contacts.length;
     for (const [i, contact] of contacts.entries()) {
@@ -267,14 +332,16 @@ export class SimBox implements Box {
     this.world.rules.noteRound(this);
     if (this.keeper === keeper) this.tell(keeper);
     if (keeper.rest.isResting) {
-      this.heartbeats?.rest(() => this.poll(keeper));
+      this.heartbeats?.rest(() => this.beginRound(keeper));
       if (this.hasNews) this.heartbeats?.wake("news during the round");
     } else if (this.keeper === keeper) this.pause(keeper);
   }
 
   private pause(keeper: Keeper): void {
     const end = (): void => {
-      if (this.endPause === end) this.poll(keeper);
+      if (this.endPause !== end) return;
+      if (this.isPolling) this.later(1, end);
+      else this.beginRound(keeper);
     };
     this.endPause = end;
     this.later(this.hasNews ? 0 : keeper.pauseMs, end);
@@ -282,8 +349,10 @@ export class SimBox implements Box {
 
   private tell(keeper: Keeper): void {
     const instructions = keeper.instructions(this.clockMs);
-    for (const node of this.ports.flatMap((port) => this.nodeAt(port) ?? []))
+    for (const node of this.ports.flatMap((port) => this.nodeAt(port) ?? [])) {
+      node.configVersion = versionName(keeper.shared.version);
       node.tell({ ...instructions, ...keeper.memory.shards.get(node.primaryId ?? node.id) });
+    }
     const { offsetMs } = keeper.clock;
     if (!this.world.checksTime || offsetMs === undefined) return;
     const errorMs = offsetMs + this.clockOffsetMs - trueTimeMs;
@@ -305,6 +374,7 @@ export class SimBox implements Box {
       case "save":
         world.rules.checkRecord(this, effect.record);
         this.record = effect.record;
+        this.work.saves++;
         this.startNodes();
         return;
       case "command": {

@@ -48,19 +48,20 @@ export function call(
       reply(timeOut);
       return;
     }
-    const answeredMs = world.nowMs;
     callee.heartbeats?.hear(caller, calledMs);
-    if (callee.keeper?.isWokenBy(carry(report), callee.clockMs)) callee.heartbeats?.wake("a call");
-    if (callee.keeper?.isNews(report)) callee.onNews();
-    const answered = callee.keeper?.onCall(carry(report), ownIp, callee.clockMs);
-    const answer: Answer =
-      answered === undefined
-        ? { contact, silence: "refuses the connection" }
-        : { contact, report: carry(answered), ip: callee.ip, ownIp };
-    const arrive = (): void => {
-      if (answered !== undefined) caller.heartbeats?.hear(callee, answeredMs);
-      onAnswer({ ...answer, receivedMs: caller.clockMs });
-    };
-    world.after(network.delay(), () => reply(passes(world, callee, caller) ? arrive : timeOut));
+    callee.beforeAnswer(carry(report), () => {
+      const answeredMs = world.nowMs;
+      if (callee.keeper?.isNews(report)) callee.onNews();
+      const answered = callee.keeper?.onCall(carry(report), ownIp, callee.clockMs);
+      const answer: Answer =
+        answered === undefined
+          ? { contact, silence: "refuses the connection" }
+          : { contact, report: carry(answered), ip: callee.ip, ownIp };
+      const arrive = (): void => {
+        if (answered !== undefined) caller.heartbeats?.hear(callee, answeredMs);
+        onAnswer({ ...answer, receivedMs: caller.clockMs });
+      };
+      world.after(network.delay(), () => reply(passes(world, callee, caller) ? arrive : timeOut));
+    });
   });
 }

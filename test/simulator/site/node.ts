@@ -9,7 +9,7 @@ import type { ClusterNode, ClusterState } from "../../../src/cluster/state.ts";
 import { clausesOf } from "../../../src/health/cause.ts";
 import type { Keeper } from "../../../src/keeper/core.ts";
 import type { Step } from "../../../src/keeper/effects.ts";
-import type { Answer, BoxSettings, OwnNode } from "../../../src/keeper/report.ts";
+import type { Answer, BoxReport, BoxSettings, OwnNode } from "../../../src/keeper/report.ts";
 import type { BoxRecord } from "../../../src/keeper/site.ts";
 import { type SiteCeiling, siteCeiling } from "../../../src/node/stats/site-ceiling.ts";
 import { type NodeLine, parseClusterNodes, type SlotRange } from "../../../src/resp/node-lines.ts";
@@ -50,6 +50,8 @@ export interface Box extends Machine {
   readonly nodeLimitBytes: number;
   readonly diskTrouble: string | undefined;
   onNews(): void;
+  /** Acts on a call, and runs `answer` when it is ready for that. */
+  beforeAnswer(caller: BoxReport, answer: () => void): void;
   later(delayMs: number, action: () => void): void;
   removeNode(node: BoxNode): void;
 }
@@ -64,6 +66,8 @@ export class BoxNode extends SimNode {
   private isKilled = false;
   private ceiling: SiteCeiling | undefined;
   holdBytes = Infinity;
+  /** The version of the shared configuration that it has applied. */
+  configVersion = "0";
   /** `cluster-keeper-paused`. */
   isKeeperPaused = false;
   /** The number of jobs that move slots from or to it. */
@@ -267,6 +271,7 @@ export class BoxNode extends SimNode {
       offset: this.data.facts.offset,
       site: {
         ...this.core.queries.siteFacts,
+        configVersion: this.configVersion,
         configuredBytes: Number.isFinite(this.box.nodeLimitBytes) ? this.box.nodeLimitBytes : 0,
         refusal: this.box.diskTrouble
           ? "disk"

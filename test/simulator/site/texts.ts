@@ -16,17 +16,18 @@ export function texts(site: Site): void {
   const edit = (box: SimBox): string => {
     const word = `<${words.size}>`;
     const earlier = [...confirmed];
-    const begun = box.keeper?.edit((text) => {
+    const id = box.edit((text) => {
       const lost = earlier.find((each) => !text.includes(each));
       demand(lost === undefined, () => `${box.name} changes a text without ${lost}`);
       return text + word;
-    }, box.clockMs);
-    if (begun !== undefined && "id" in begun) words.set(begun.id, word);
+    });
+    if (id !== undefined) words.set(id, word);
     return word;
   };
   for (const box of boxes) {
     // The text needs no nodes, which would take most of the time.
     box.startNodes = () => undefined;
+    box.learnsOnlyFromAnswers = prng.chance(0.2);
     box.onEdited = ({ id, problem }) => {
       if (problem === undefined) confirmed.add(words.get(id));
       else if (problem.includes("Nothing has changed")) refused.add(words.get(id));

@@ -168,7 +168,7 @@ class Life {
     box.onEdited = ({ problem }) => {
       if (problem === undefined) this.confirmedLines.push(line);
     };
-    box.keeper.edit((text) => text + line, box.clockMs);
+    box.edit((text) => text + line);
   }
 
   private get areVotersChanging(): boolean {

@@ -455,6 +455,48 @@ test("a box with a bad disk changes nothing that it would have to save", () => {
 });
 
 describe("the shared configuration", () => {
+  const version = { number: 1, runId: "run-b" };
+  const content = { text: "hz 20", editIds: [] };
+
+  /** Returns the call of box b, with a new configuration. */
+  function offerTo({ record }: Keeper, changes = {}) {
+    const shared = { promised: version, version, content };
+    return { ...reportsOf(usual, {})[1], site: { ...record.site, ...changes }, shared };
+  }
+
+  test("a configuration in a call is saved, and the answer shows it", () => {
+    const { keeper } = new Bench(usual);
+    const offer = offerTo(keeper);
+    expect(keeper.learnFromCall(offer).effects).toMatchObject([
+      { kind: "save", record: { shared: content } },
+    ]);
+    expect(keeper.onCall(offer, "10.0.0.2", 0).shared.version).toEqual(version);
+    expect(keeper.learnFromCall(offer)).toEqual({ effects: [] });
+  });
+
+  test("calls of another site or recovery, and calls before the first round, change nothing", () => {
+    const { keeper } = new Bench(usual);
+    const recovery = { rank: 1000, presentIds: ["b"], admittedIds: [] };
+    for (const changes of [{ id: "another" }, { recovery }])
+      expect(keeper.learnFromCall(offerTo(keeper, changes))).toEqual({ effects: [] });
+    const starting = new Keeper(settings, "run-a", keeper.record);
+    expect(starting.learnFromCall(offerTo(keeper))).toEqual({ effects: [] });
+  });
+
+  test("only the first call after writing a configuration carries its text", () => {
+    const bench = new Bench(usual);
+    expect(bench.keeper.edit(() => content.text, 0).effects).toMatchObject([{ kind: "save" }]);
+    bench.details.boxes = { b: { shared: { ...bench.keeper.report().shared, ticket: undefined } } };
+    const steps = Array.from({ length: 2 }, () => {
+      bench.round();
+      return [bench.keeper.call(0).shared.content?.text, bench.keeper.pauseMs === 0];
+    });
+    expect(steps).toEqual([
+      [content.text, true],
+      [undefined, false],
+    ]);
+  });
+
   test.each([false, true])("a box whose disk refuses the text does not count: %p", (isUnsaved) => {
     const bench = new Bench({ ...usual, c: "Z y silent" });
     bench.keeper.edit(() => "hz 20", 0);
