@@ -208,9 +208,15 @@ function readBlob(): bool {
 }
 
 function takeExpected(ptr: usize, length: u32): bool {
-  if (Loading.rdbType != <u32>RdbType.HashListpack) return false;
-  Loading.encoding = Encoding.Listpack;
-  Loading.ptr = copyIfExpected(ptr, length, Settings.value(Setting.HashMaxListpackEntries));
+  const expires = Loading.rdbType == <u32>RdbType.HashListpackEx;
+  if (!expires && Loading.rdbType != <u32>RdbType.HashListpack) return false;
+  Loading.encoding = expires ? Encoding.ListpackEx : Encoding.Listpack;
+  const fieldsMax = Settings.value(Setting.HashMaxListpackEntries);
+  Loading.ptr = copyIfExpected(ptr, length, elementsPerField(Loading.encoding), fieldsMax);
+  if (Loading.ptr != 0 && expires && !inOrder(Loading.ptr)) {
+    hashFreeSome(Loading.encoding, Loading.ptr, u32.MAX_VALUE);
+    Loading.ptr = 0;
+  }
   return Loading.ptr != 0;
 }
 
@@ -275,7 +281,7 @@ function fitBlob(): bool {
   }
   if (lpRepeats(lp, width - 1)) return RdbReader.corrupt();
   Loading.ptr = withNames(lp, width);
-  if (width == 2) expectFieldsOf(Loading.ptr);
+  expectFieldsOf(Loading.ptr, width);
   return true;
 }
 

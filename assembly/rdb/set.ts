@@ -7,7 +7,7 @@ import { dictReserve } from "../structures/dict/dict";
 import { IntSet, intsetValid } from "../structures/intset";
 import { lpCount, lpFirst, lpNext, lpValid } from "../structures/listpack";
 import { LpElement, lpRead } from "../structures/listpack-element";
-import { PackedSet } from "../structures/packed-set";
+import { PACKED_MEMBERS_MAX, PackedDraft, PackedSet } from "../structures/packed-set";
 import {
   intsetMax,
   MEMBER_HEADER,
@@ -16,6 +16,7 @@ import {
   setCanInsert,
   setConvertIfLarge,
   setCount,
+  setEncodingFor,
   setFreeSome,
   setHas,
   setInsertSearched,
@@ -71,10 +72,53 @@ export function beginSet(rdbType: u32): bool {
   const count = RdbReader.value;
   if (count == 0) return true;
   if (!canAllocate(1024)) return RdbReader.outOfMemory();
+  const first = RdbReader.at;
+  if (count <= PACKED_MEMBERS_MAX && <f64>count <= intsetMax() && readPacked(<u32>count))
+    return true;
+  RdbReader.begin(first, RdbReader.end - first);
   Loading.encoding = <f64>count > intsetMax() ? Encoding.HashTable : Encoding.IntSet;
   Loading.ptr = setNew(Loading.encoding);
   Loading.left = count;
   return true;
+}
+
+/**
+ * Reads all members into a packed set. Returns false, with only the reader changed, if they do not all fit or have not
+ * all arrived. Reading them one by one then handles these cases, and finds any fault.
+ */
+function readPacked(count: u32): bool {
+  PackedDraft.begin(count);
+  for (let index: u32 = 0; index < count; index++) {
+    if (!RdbReader.string(1)) return false;
+    const isAdded = addToDraft(index, RdbString.ptr, RdbString.length);
+    free(RdbString.owned);
+    if (!isAdded) return false;
+  }
+  return takeDraft();
+}
+
+/** Does the same for the members in a valid listpack. */
+function packListpack(lp: usize): bool {
+  const count = lpCount(lp);
+  if (count == 0 || count > PACKED_MEMBERS_MAX) return false;
+  PackedDraft.begin(count);
+  for (let p = lpFirst(lp), index: u32 = 0; p != 0; p = lpNext(lp, p), index++) {
+    lpRead(p);
+    if (!addToDraft(index, LpElement.ptr, LpElement.length)) return false;
+  }
+  return takeDraft();
+}
+
+/** A set that begins with an integer may have to become an array, so it is not drafted. */
+function addToDraft(index: u32, member: usize, length: u32): bool {
+  if (index == 0 && setEncodingFor(member, length) == <u32>Encoding.IntSet) return false;
+  return PackedDraft.add(member, length);
+}
+
+function takeDraft(): bool {
+  Loading.encoding = Encoding.Listpack;
+  Loading.ptr = PackedDraft.finish();
+  return Loading.ptr != 0;
 }
 
 /** Reads one element into `Loading.ptr`. */
@@ -132,6 +176,7 @@ function readListpack(): bool {
 function takeListpack(lp: usize, length: u32): bool {
   if (!lpValid(lp, length, true)) return RdbReader.corrupt();
   if (!canAllocate(1024)) return RdbReader.outOfMemory();
+  if (packListpack(lp)) return true;
   Loading.encoding = Encoding.IntSet;
   Loading.ptr = setNew(Encoding.IntSet);
   const count = lpCount(lp);

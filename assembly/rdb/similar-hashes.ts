@@ -10,22 +10,22 @@ import { Packed } from "../structures/hash/small-hash";
 import { LP_HEADER, lpAfterValidEntry, lpCount, lpValid } from "../structures/listpack";
 import { nameAt, writeName } from "../structures/listpack-element";
 
-const FIELDS_MAX: u32 = 64;
-const BYTES_MAX: u32 = 2048;
+const FIELDS_MAX: u32 = 128;
+const BYTES_MAX: u32 = 4096;
 /** The first byte of a text of up to 63 bytes, without its length. */
 const SHORT_TEXT: u32 = 0x80;
 
 /** The names of the last hash. A number may mean another text by now, but different numbers never mean the same one. */
-const expected: usize = memory.data(64 * 4, 16);
+const expected: usize = memory.data(FIELDS_MAX * 4, 16);
 let expectedCount: u32 = 0;
-const converted: usize = memory.data(2048, 16);
+const converted: usize = memory.data(BYTES_MAX, 16);
 
-/** Remembers the fields of a valid listpack of fields and values, if all of them are names. */
-export function expectFieldsOf(lp: usize): void {
-  const count = lpCount(lp) >> 1;
+/** Remembers the fields of a valid listpack with `width` elements for each, if all of them are names. */
+export function expectFieldsOf(lp: usize, width: u32): void {
+  const count = lpCount(lp) / width;
   expectedCount = 0;
   if (count > FIELDS_MAX) return;
-  for (let index: u32 = 0, p = lp + LP_HEADER; index < count; index++, p = Packed.end(p, 2)) {
+  for (let index: u32 = 0, p = lp + LP_HEADER; index < count; index++, p = Packed.end(p, width)) {
     if (nameAt(p) == 0) return;
     store<u32>(expected + (index << 2), nameAt(p));
   }
@@ -35,9 +35,10 @@ export function expectFieldsOf(lp: usize): void {
 /**
  * Returns a copy with names if these bytes are a valid listpack with the expected fields, at most `fieldsMax`; else 0.
  */
-export function copyIfExpected(source: usize, length: u32, fieldsMax: f64): usize {
+export function copyIfExpected(source: usize, length: u32, width: u32, fieldsMax: f64): usize {
   if (expectedCount == 0 || <f64>expectedCount > fieldsMax || length > BYTES_MAX) return 0;
-  if (!lpValid(source, length, false) || <u32>load<u16>(source, 4) != expectedCount << 1) return 0;
+  if (!lpValid(source, length, false) || <u32>load<u16>(source, 4) != expectedCount * width)
+    return 0;
   const end = source + length - 1;
   let from = source + LP_HEADER;
   let to = converted + LP_HEADER;
@@ -45,6 +46,7 @@ export function copyIfExpected(source: usize, length: u32, fieldsMax: f64): usiz
     const name = load<u32>(expected + (index << 2));
     const value = afterField(from, end, name);
     from = value == 0 ? 0 : lpAfterValidEntry(value, end);
+    if (width == 3 && from != 0) from = from == end ? 0 : lpAfterValidEntry(from, end);
     if (from == 0) return 0;
     to = writeName(to, name);
     copyBytes(to, value, <u32>(from - value));
@@ -53,7 +55,7 @@ export function copyIfExpected(source: usize, length: u32, fieldsMax: f64): usiz
   if (from != end) return 0;
   const bytes = <u32>(to - converted) + 1;
   store<u32>(converted, bytes);
-  store<u16>(converted, <u16>(expectedCount << 1), 4);
+  store<u16>(converted, <u16>(expectedCount * width), 4);
   store<u8>(to, load<u8>(end));
   const lp = alloc(bytes);
   memory.copy(lp, converted, bytes);

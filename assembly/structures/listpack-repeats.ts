@@ -19,7 +19,11 @@ export function clearSeen(count: u32): void {
 
 /** Marks a text. Returns true if it is certainly new. */
 export function markSeen(ptr: usize, length: u32): bool {
-  const hash = hash32(ptr, <i32>length, hashSeed);
+  return markSeenHash(hash32(ptr, <i32>length, hashSeed));
+}
+
+/** Does the same for the text that has this hash. */
+export function markSeenHash(hash: u32): bool {
   const word = seen + ((<usize>((hash >> 6) & seenMask)) << 3);
   const bit = (<u64>1) << (<u64>hash & 63);
   const marks = load<u64>(word);

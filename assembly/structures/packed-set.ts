@@ -7,7 +7,8 @@
  */
 import { bytesEqual, copyBytes } from "../base/bytes";
 import { hash32, hashSeed } from "../base/hash";
-import { alloc, resize, usableSize } from "../base/memory";
+import { alloc, canAllocate, resize, usableSize } from "../base/memory";
+import { clearSeen, markSeenHash } from "./listpack-repeats";
 
 /** The same limits as the defaults of Redis for a set in a listpack. */
 export const PACKED_MEMBERS_MAX: u32 = 128;
@@ -50,7 +51,11 @@ function setSizes(ptr: usize, count: u32, textBytes: u32): void {
 }
 
 function labelOf(member: usize, length: u32): u32 {
-  return (hash32(member, <i32>length, hashSeed) & 0xff00) | length;
+  return labelOfHash(hash32(member, <i32>length, hashSeed), length);
+}
+
+function labelOfHash(hash: u32, length: u32): u32 {
+  return (hash & 0xff00) | length;
 }
 
 export function packedSetNew(): usize {
@@ -61,9 +66,12 @@ export function packedSetNew(): usize {
 
 /** Returns whether the set has the member, and sets `PackedSet.found` if so. */
 export function packedSetFind(ptr: usize, member: usize, length: u32): bool {
+  return findAmongFirst(ptr, PackedSet.count(ptr), member, length);
+}
+
+function findAmongFirst(ptr: usize, count: u32, member: usize, length: u32): bool {
   if (length > PACKED_LENGTH_MAX) return false;
   const wanted = labelOf(member, length);
-  const count = PackedSet.count(ptr);
   let text = PackedSet.texts(ptr);
   for (let index: u32 = 0; index < count; index++) {
     const label = <u32>load<u16>(PackedSet.labelPtr(ptr, index));
@@ -87,6 +95,48 @@ export function packedSetAppend(old: usize, member: usize, length: u32): usize {
   copyBytes(texts + 2 + textBytes, member, length);
   setSizes(ptr, PackedSet.count(ptr) + 1, textBytes + length);
   return ptr;
+}
+
+/** Room for the largest set: the header, and a label and a text for each member. */
+const draft: usize = memory.data(
+  <i32>HEADER + <i32>(PACKED_MEMBERS_MAX * (2 + PACKED_LENGTH_MAX)),
+  16,
+);
+
+/**
+ * Builds a set whose number of members is known, in linear time. Each `packedSetAppend` would move all texts, and need a
+ * search before it. The draft is not allocated, so it can be abandoned at any time.
+ */
+export class PackedDraft {
+  private static added: u32 = 0;
+
+  /** `count` is at most `PACKED_MEMBERS_MAX`. */
+  static begin(count: u32): void {
+    setSizes(draft, count, 0);
+    PackedDraft.added = 0;
+    clearSeen(count);
+  }
+
+  /** Returns false if the member is too long, or has been added before. */
+  static add(member: usize, length: u32): bool {
+    if (length > PACKED_LENGTH_MAX) return false;
+    const hash = hash32(member, <i32>length, hashSeed);
+    if (!markSeenHash(hash) && findAmongFirst(draft, PackedDraft.added, member, length))
+      return false;
+    store<u16>(PackedSet.labelPtr(draft, PackedDraft.added++), <u16>labelOfHash(hash, length));
+    copyBytes(draft + PackedSet.bytes(draft), member, length);
+    setSizes(draft, PackedSet.count(draft), PackedSet.textBytes(draft) + length);
+    return true;
+  }
+
+  /** Returns the set once all members have been added, or 0 when memory is short. */
+  static finish(): usize {
+    const bytes = PackedSet.bytes(draft);
+    if (!canAllocate(bytes)) return 0;
+    const ptr = alloc(bytes);
+    memory.copy(ptr, draft, bytes);
+    return ptr;
+  }
 }
 
 /** Removes the member `PackedSet.found`. Returns the set's address. */

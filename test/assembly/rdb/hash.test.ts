@@ -48,6 +48,39 @@ for (const instance of await startEngines()) {
       session.call("FLUSHALL");
     });
 
+    test.each([2, 128])(
+      "hashes with the same %d fields keep their expiry times, which must be in order",
+      (count) => {
+        const session = open(instance);
+        instance.engine.setSetting(Setting.RdbCompression, 0);
+        const fields = Array.from({ length: count }, (_, at) => `field:${at}`);
+        session.call("HSET", "h", ...fields.flatMap((field) => [field, "v"]));
+        session.call("HPEXPIREAT", "h", NOW + 1000, "FIELDS", 1, fields[0]);
+        session.call("HPEXPIREAT", "h", NOW + 2000, "FIELDS", 1, fields[1]);
+        const body = (session.call("DUMP", "h") as string).slice(0, -10);
+        const stateOf = (key: string): unknown[] => [
+          session.call("HGETALL", key),
+          session.call("HPEXPIRETIME", key, "FIELDS", count, ...fields),
+        ];
+        // The fields become names after some uses, and the later copies take the fast path.
+        for (let copy = 0; copy < 20; copy++) {
+          expect(session.call("RESTORE", `h${copy}`, "0", signed(body))).toBe("OK");
+          expect(stateOf(`h${copy}`)).toEqual(stateOf("h"));
+        }
+        const bytesOf = (atMs: number): string => {
+          const bytes = Buffer.alloc(8);
+          bytes.writeBigUInt64LE(BigInt(atMs));
+          return bytes.toString("latin1");
+        };
+        const unordered = body.replace(bytesOf(NOW + 2000), () => bytesOf(NOW + 500));
+        expect(session.call("RESTORE", "bad", "0", signed(unordered))).toEqual({
+          error: "ERR Bad data format",
+        });
+        expect(sound(instance)).toBe(true);
+        session.call("FLUSHALL");
+      },
+    );
+
     test("RESTORE accepts every encoding and converts it as configured", () => {
       const session = open(instance);
       const restored = (payload: string): unknown[] => {

@@ -57,6 +57,31 @@ for (const instance of await startEngines()) {
       session.call("FLUSHALL");
     });
 
+    test("RESTORE finds any repeated member of a small set, on both sides of the limits for packing", () => {
+      const session = open(instance);
+      const payloadOf = (members: string[]): Buffer => {
+        const text = (member: string): string =>
+          `\x40${String.fromCharCode(member.length)}${member}`;
+        return signed(
+          `\x02\x40${String.fromCharCode(members.length)}${members.map(text).join("")}`,
+        );
+      };
+      for (const count of [2, 128, 129]) {
+        for (const lastLength of [0, 64, 65]) {
+          const members = Array.from({ length: count - 1 }, (_, at) => `${at}`.padEnd(64, "x"));
+          const all = [...members, "y".repeat(lastLength)];
+          expect(session.call("RESTORE", "s", "0", payloadOf(all), "REPLACE")).toBe("OK");
+          expect((session.call("SMEMBERS", "s") as string[]).sort()).toEqual(all.sort());
+          expect(sound(instance)).toBe(true);
+          for (const twin of [members[0], members.at(-1)]) {
+            const reply = session.call("RESTORE", "t", "0", payloadOf([...members, twin]));
+            expect(reply).toEqual({ error: "ERR Bad data format" });
+          }
+        }
+      }
+      session.call("FLUSHALL");
+    });
+
     test("a payload that claims billions of members is refused, and leaves nothing", () => {
       const session = open(instance);
       const payload = signed("\x02\x80\xf0\x00\x00\x00\x01a\x01b");
