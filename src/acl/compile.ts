@@ -81,8 +81,8 @@ function allowedCommands({ allCommands, commands }: Selector) {
   for (const [name, isAllowed] of commands) {
     const target = name.startsWith("@") ? findCategory(name.slice(1)) : originalRow(name);
     if (target !== undefined) {
-      const mask = maskOf(target);
-      for (let at = 0; at < bitmapBytes; at++) {
+      const { mask, places } = maskOf(target);
+      for (const at of places) {
         const old = bitmap[at] as number;
         const bits = mask[at] as number;
         bitmap[at] = isAllowed ? old | bits : old & ~bits;
@@ -112,19 +112,20 @@ export function readsEverythingWith(selector: Selector, command: string): boolea
   return scope === SelectorFlag.ReadsAllKeys && ((bitmap[at] as number) & bit) !== 0;
 }
 
-function bitOf(name: string): { readonly at: number; readonly bit: number } {
+/** Returns the place of an existing command in a bitmap. */
+const bitOf = memoize((name: string): { readonly at: number; readonly bit: number } => {
   const index = statIndex(originalRow(name) as CommandRow);
   return { at: index >> 3, bit: 1 << (index & 7) };
-}
+});
 
-/** Returns the bitmap of a category or a command, with their subcommands. */
-const maskOf = memoize((target: Category | CommandRow): Uint8Array => {
+/** Returns the bitmap of a category or a command, with their subcommands, and the places of its bytes that are not 0. */
+const maskOf = memoize((target: Category | CommandRow): { mask: Uint8Array; places: number[] } => {
   const mask = new Uint8Array(bitmapBytes);
   const rows = typeof target === "string" ? rowsInCategory(target) : [target];
   for (const index of rows.flatMap((row) => [row, ...row.subcommands]).map(statIndex)) {
     mask[index >> 3] = (mask[index >> 3] as number) | (1 << (index & 7));
   }
-  return mask;
+  return { mask, places: [...mask.keys()].filter((at) => mask[at] !== 0) };
 });
 
 function patternRule(permits: number, text: string): Rule {

@@ -75,7 +75,10 @@ export function hasBlanks(text: string): boolean {
 
 /** Changes the selector by one rule. Returns one of `ruleFaults` if the rule is refused. */
 export function applySelectorRule(selector: Selector, rule: string): string | undefined {
-  const word = rule.replace(/[A-Z]+/g, (letters) => letters.toLowerCase());
+  // Only ASCII letters are folded. Most rules have no capitals, and a test costs far less than a replacement.
+  const word = /[A-Z]/.test(rule)
+    ? rule.replace(/[A-Z]+/g, (letters) => letters.toLowerCase())
+    : rule;
   if (word === "allkeys" || word === "~*") selector.keys = "all";
   else if (word === "resetkeys") selector.keys = new Map();
   else if (word === "allchannels" || word === "&*") selector.channels = "all";
@@ -149,9 +152,8 @@ export function isNamed({ commands }: Pick<Selector, "commands">, name: string):
 }
 
 function nameFault(name: string, isAllowed: boolean): string | undefined {
-  if (isLaterName(name)) return undefined;
+  if (originalRow(name) !== undefined || isLaterName(name)) return undefined;
   if (name.startsWith("@")) return findCategory(name.slice(1)) ? undefined : ruleFaults.unknownName;
-  if (originalRow(name) !== undefined) return undefined;
   // What remains is a command with its first argument, such as `select|0`. That can only be allowed.
   const bar = name.lastIndexOf("|");
   const row = isAllowed && bar >= 0 ? originalRow(name.slice(0, bar)) : undefined;

@@ -83,7 +83,8 @@ function copyUser(user: User): User {
 }
 
 /** Makes one rule of all words from an opening to a closing parenthesis. */
-function joinSelectors(words: readonly string[]): Outcome<string[], RuleFault> {
+function joinSelectors(words: readonly string[]): Outcome<readonly string[], RuleFault> {
+  if (!words.some((word) => word.startsWith("("))) return { ok: true, value: words };
   const rules: string[] = [];
   let open: string[] = [];
   for (const word of words) {

@@ -63,7 +63,10 @@ const rowsByName: ReadonlyMap<string, CommandRow> = new Map(allRows.map((row) =>
 
 /** Finds a row by its full name in lower case, whatever `rename-command` has done. ACL rules use these names. */
 export function originalRow(fullName: string): CommandRow | undefined {
-  return rowsByName.get(fullName) ?? subcommandRows.find((row) => row.fullName === fullName);
+  const bar = fullName.indexOf("|");
+  if (bar < 0) return rowsByName.get(fullName);
+  const container = rowsByName.get(fullName.slice(0, bar));
+  return container?.subcommands.find((row) => row.fullName === fullName);
 }
 
 /** Returns the top-level rows of a sentinel: those of Redis 7.0, whose version it reports. */

@@ -175,8 +175,8 @@ export class AccessControl {
   }
 
   /** Adds or replaces a user. Returns false, and changes nothing, when memory is short. */
-  setUser(name: string, user: User): boolean {
-    const account = this.compile(name, user);
+  setUser(name: string, user: User, packed = packUser(user)): boolean {
+    const account = this.compile(name, user, packed);
     if (account === undefined) return false;
     const old = this.accounts.get(name);
     this.accounts.set(name, account);
@@ -212,7 +212,7 @@ export class AccessControl {
   replaceUsers(users: Users): boolean {
     const accounts = new Map<string, Account>();
     for (const [name, user] of users) {
-      const account = this.compile(name, user);
+      const account = this.compile(name, user, packUser(user));
       if (account === undefined) {
         this.release(accounts.values());
         return false;
@@ -240,11 +240,10 @@ export class AccessControl {
     return this.accounts.get(name) as Account;
   }
 
-  private compile(name: string, user: User): Account | undefined {
+  private compile(name: string, user: User, packed: PackedUser): Account | undefined {
     this.garbage += garbagePerUser;
     const permissions = this.addPermissions(name, user);
     if (permissions === undefined) return undefined;
-    const packed = packUser(user);
     const bytes = countedBytes(name, packed);
     this.usersBytes += bytes;
     return { user: packed, permissions, bytes };
@@ -267,8 +266,8 @@ export class AccessControl {
   }
 
   /** Returns why a client may not give a user these rules, if they would take too much memory. */
-  sizeFault(name: string, user: User): string | undefined {
-    const bytes = countedBytes(name, packUser(user));
+  sizeFault(name: string, user: PackedUser): string | undefined {
+    const bytes = countedBytes(name, user);
     const addedBytes = bytes - (this.accounts.get(name)?.bytes ?? 0);
     if (addedBytes <= 0) return undefined;
     if (bytes > userBytesMax) return `The name and rules of a user may take ${userBytesMax} bytes`;

@@ -2,6 +2,7 @@
 
 import { Redis } from "../../../assembly/settings.ts";
 import type { AclLogEntry } from "../../acl/log.ts";
+import { packUser } from "../../acl/packed-user.ts";
 import { makeRestToken } from "../../acl/rest-token.ts";
 import {
   channelRules,
@@ -77,14 +78,16 @@ const followsFromSecret = failure(
 
 function setUser(call: HostCall<AnyNode>): HostReply {
   const { access, configuration } = call.node;
-  const [name = "", ...rules] = call.textsFrom(2);
+  const name = call.text(2);
+  const rules = call.textsFrom(3);
   if (hasBlanks(name)) return failure("Usernames can't contain spaces or null characters");
   if (access.isNodesUser(name)) return followsFromSecret;
   const channelDefault = configuration.get("acl-pubsub-default");
   const present = access.storedUser(name) ?? newUser(channelDefault);
   const user = withRules(present, rules, channelDefault);
   if (!user.ok) return failure(ruleFaultText(user.error));
-  const sizeFault = access.sizeFault(name, user.value);
+  const packed = packUser(user.value);
+  const sizeFault = access.sizeFault(name, packed);
   if (sizeFault !== undefined) return failure(sizeFault);
   const request = (): ShareRequest => {
     // The site may have just deleted a shared user, whose old rules must not return.
@@ -93,7 +96,9 @@ function setUser(call: HostCall<AnyNode>): HostReply {
     );
     return { kind: "setUser", name, rules, base, channelDefault };
   };
-  return inSite(call, request, () => ok) ?? (access.setUser(name, user.value) ? ok : outOfMemory);
+  return (
+    inSite(call, request, () => ok) ?? (access.setUser(name, user.value, packed) ? ok : outOfMemory)
+  );
 }
 
 /** With `cluster-shared-users`, lets the box change the site's text. Otherwise returns undefined. */
@@ -146,9 +151,12 @@ function deleteUsers(call: HostCall<AnyNode>): HostReply {
   if (names.includes("default")) return failure("The 'default' user cannot be removed");
   if (names.some((name) => call.node.access.isNodesUser(name))) return followsFromSecret;
   const { access } = call.node;
-  const own = names.filter((name) => access.storedUser(name) && !access.shared.has(name));
+  const request = (): ShareRequest => {
+    const own = names.filter((name) => access.storedUser(name) && !access.shared.has(name));
+    return { kind: "deleteUsers", names, own };
+  };
   return (
-    inSite(call, () => ({ kind: "deleteUsers", names, own }), integer) ??
+    inSite(call, request, integer) ??
     integer(names.filter((name) => access.deleteUser(name)).length)
   );
 }
