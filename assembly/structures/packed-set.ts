@@ -104,8 +104,8 @@ const draft: usize = memory.data(
 );
 
 /**
- * Builds a set whose number of members is known, in linear time. Each `packedSetAppend` would move all texts, and need a
- * search before it. The draft is not allocated, so it can be abandoned at any time.
+ * Builds a set whose number of members is known, in linear time. Each `packedSetAppend` would move all texts, and need
+ * a search before it. The draft is not allocated, so it can be abandoned at any time.
  */
 export class PackedDraft {
   private static added: u32 = 0;

@@ -30,9 +30,13 @@ const RECORD_USES: usize = 4;
 const RECORD_NUMBER: usize = 8;
 const RECORD_TEXT: usize = 12;
 
-/** Hashes of the recent texts. The lowest two bits of each are the number of times it was seen. */
-const SEEN_CELLS: u32 = 2048;
-const seenHashes: usize = memory.data(2048 * 4, 16);
+/**
+ * Hashes of the recent texts. The lowest two bits of each are the number of times it was seen. A bucket has four cells,
+ * the newest first. With only one, two fields of the same hashes could evict each other for ever.
+ */
+const SEEN_BUCKETS: u32 = 512;
+const BUCKET_BYTES: usize = 16;
+const seenHashes: usize = memory.data(SEEN_BUCKETS * <i32>BUCKET_BYTES, 16);
 
 /** A dict from texts to records; 0: there are no names. */
 let names: usize = 0;
@@ -89,15 +93,17 @@ export function addNameUse(number: u32): void {
 
 /** Records that the text with this hash was seen. Returns whether it was seen often recently. */
 function seenOften(hash: u32): bool {
-  const cell = seenHashes + (((<usize>hash >> 2) & (SEEN_CELLS - 1)) << 2);
-  const known = load<u32>(cell);
-  if (((known ^ hash) & ~SEEN_MASK) != 0) {
-    store<u32>(cell, (hash & ~SEEN_MASK) | 1);
+  const bucket = seenHashes + ((<usize>hash >> 2) & (SEEN_BUCKETS - 1)) * BUCKET_BYTES;
+  for (let cell = bucket; cell < bucket + BUCKET_BYTES; cell += 4) {
+    const known = load<u32>(cell);
+    if (((known ^ hash) & ~SEEN_MASK) != 0) continue;
+    if ((known & SEEN_MASK) >= SEEN_MIN) return true;
+    store<u32>(cell, known + 1);
     return false;
   }
-  const times = known & SEEN_MASK;
-  if (times >= SEEN_MIN) return true;
-  store<u32>(cell, known + 1);
+  store<u32>(bucket, load<u32>(bucket, 8), 12);
+  store<u64>(bucket, load<u64>(bucket), 4);
+  store<u32>(bucket, (hash & ~SEEN_MASK) | 1);
   return false;
 }
 

@@ -115,6 +115,23 @@ for (const instance of await startEngines()) {
       session.free();
     });
 
+    test("all fields of wide hashes become names", () => {
+      const session = started(instance);
+      instance.engine.setSetting(Setting.HashMaxListpackEntries, 128);
+      let wholeCount = 0;
+      for (let kind = 0; kind < 10; kind++) {
+        const pairs = Array.from({ length: 128 }, (_, at) => [`wide:${kind}:${at}`, "v"]).flat();
+        for (let copy = 0; copy < 9; copy++) session.call("HSET", `wide${copy}`, ...pairs);
+        const before = uses(instance);
+        session.call("HSET", "last", ...pairs);
+        if (uses(instance) - before === 128) wholeCount++;
+        session.call("FLUSHALL");
+        while (entry(instance.build, "lazyFree")(1000) > 0);
+      }
+      // Five fields may still fall into one bucket, but that is rare.
+      expect(wholeCount).toBeGreaterThan(7);
+    });
+
     test("a name takes two bytes, and four when there are thousands", () => {
       const session = started(instance);
       const growth = (prefix: string): number => {
