@@ -118,7 +118,7 @@ const bitOf = memoize((name: string): { readonly at: number; readonly bit: numbe
   return { at: index >> 3, bit: 1 << (index & 7) };
 });
 
-/** Returns the bitmap of a category or a command, with their subcommands, and the places of its bytes that are not 0. */
+/** Returns the bitmap of a category or a command, with their subcommands, and the indexes of its nonzero bytes. */
 const maskOf = memoize((target: Category | CommandRow): { mask: Uint8Array; places: number[] } => {
   const mask = new Uint8Array(bitmapBytes);
   const rows = typeof target === "string" ? rowsInCategory(target) : [target];

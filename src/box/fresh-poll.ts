@@ -1,4 +1,4 @@
-/** Lets a box's answers to other boxes wait for a poll of its nodes, while the figures of the last poll are outdated. */
+/** Lets a box's answers to other boxes wait for a poll of its nodes, while the last poll is outdated. */
 
 export class FreshPoll {
   private next: PromiseWithResolvers<void> | undefined;

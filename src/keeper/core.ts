@@ -304,8 +304,8 @@ export class Keeper {
   }
 
   /**
-   * Returns the report with which this box calls the others. It includes the clock, although only answers need it. Calls
-   * and answers then have the same byte layout, and share one entry in the receiver's cache of decoded reports.
+   * Returns the report with which this box calls the others. It includes the clock, although only answers need it.
+   * Calls and answers then have the same byte layout, and share one entry in the receiver's cache of decoded reports.
    */
   call(nowMs: number): BoxReport {
     return this.message(this.editor.offersContent, nowMs);
@@ -691,8 +691,8 @@ export class Keeper {
   }
 
   /**
-   * A change of the configuration that is on its way to the nodes does not put a healthy site at risk. Each change would
-   * otherwise alter the verdict twice, and set off further rounds on all boxes.
+   * A change of the configuration that is on its way to the nodes does not put a healthy site at risk. Each change
+   * would otherwise alter the verdict twice, and set off further rounds on all boxes.
    */
   private renewHealth(survey: Survey): void {
     const health = healthOf(survey, this.backups);

@@ -22,8 +22,8 @@ export interface SharedConfig {
 
 export interface SharedReport extends Pick<SharedConfig, "promised" | "version"> {
   /**
-   * The configuration itself. It is included only in an answer to a box that has an older version, and in the first call
-   * of the box that has written it.
+   * The configuration itself. It is included only in an answer to a box that has an older version, and in the first
+   * call of the box that has written it.
    */
   readonly content?: Pick<SharedConfig, "text" | "editIds"> | undefined;
   /** True if the box could not write its promise or configuration to disk, so it does not count towards a majority. */

@@ -155,7 +155,7 @@ export class Callers {
   }
 
   private answer(caller: Caller, report: BoxReport): void {
-    // The link may have closed meanwhile, for example because the box could not save what it has learned from this call.
+    // The link may have closed meanwhile, for example because the box could not save what this call has brought.
     if (caller.socket.data === undefined) return;
     caller.channel.send(this.settings.onCall(report, caller.ip, caller.ownIp));
     const isFirst = caller.runId === undefined;
