@@ -354,7 +354,7 @@ export enum SlotState {
   Unbound = 16,
 }
 
-/** Bits of `SlotTable.interest`: what must be notified before a key of the slot changes. */
+/** Bits of `SlotTable.interest`: what must be notified before a key of the slot changes. It has room for four. */
 export enum Interest {
   Watch = 1,
   Snapshot = 2,

@@ -143,10 +143,10 @@ export function averageTtl(index: u32): f64 {
 
 /** Counts the keys of a slot in one database, or in all (-1). */
 export function countKeysInSlot(slot: u32, index: i32): u32 {
-  if (index >= 0) return databaseExists(index) ? databaseAt(index).factsOf(slot).used : 0;
+  if (index >= 0) return databaseExists(index) ? databaseAt(index).countsOf(slot).used : 0;
   let keys: u32 = 0;
   for (let each = nextExisting(0); each < countDatabases(); each = nextExisting(each + 1)) {
-    keys += databaseAt(each).factsOf(slot).used;
+    keys += databaseAt(each).countsOf(slot).used;
   }
   return keys;
 }

@@ -14,6 +14,7 @@ import {
 } from "../keyspace/database";
 import { Entry } from "../keyspace/entry";
 import { MovingKeys } from "../keyspace/moving-keys";
+import { SlotTable } from "../keyspace/slot-table";
 import { prefetchEntries } from "../keyspace/walk";
 import { SnapshotRecords } from "../snapshot/records";
 import { LateBuckets } from "../types/series/late-buckets";
@@ -50,9 +51,9 @@ export function continuePass(work: u32): bool {
 function defragDatabase(database: Database): bool {
   for (; slot < SLOT_COUNT; slot = database.nextAllocated(slot + 1)) {
     const table = database.table(slot);
-    if (table.bucketCount != 0 && !table.isMoving) table.buckets = relocate(table.buckets);
+    if (table.hasOneRow) table.buckets = relocate(table.buckets);
     while (bucketIndex < table.walkCount) {
-      if (!defragBucket(database, table.bucketAt(bucketIndex))) return false;
+      if (!defragBucket(database, table)) return false;
       bucketIndex++;
       placeIndex = 0;
       if (ValueCursor.mustPause) return false;
@@ -62,12 +63,15 @@ function defragDatabase(database: Database): bool {
   return true;
 }
 
-function defragBucket(database: Database, bucket: usize): bool {
+function defragBucket(database: Database, table: SlotTable): bool {
+  const bucket = table.bucketAt(bucketIndex);
   let taken = Bucket.taken(bucket) & (u32.MAX_VALUE << placeIndex);
   prefetchEntries(bucket, taken);
   for (; taken != 0; taken &= taken - 1) {
     placeIndex = ctz(taken);
-    const place = bucket + 16 + ((<usize>placeIndex) << 2);
+    const place = table.isSingle
+      ? changetype<usize>(table) + offsetof<SlotTable>("buckets")
+      : bucket + 16 + ((<usize>placeIndex) << 2);
     if (isBeingWritten(database, load<usize>(place))) continue;
     if (load<usize>(place) != unfinished) ValueCursor.reset();
     unfinished = relocateAt(place);

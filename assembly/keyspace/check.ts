@@ -26,7 +26,8 @@ import {
 } from "./database";
 import { Entry } from "./entry";
 import { isHeld } from "./expiry-hold";
-import { checkSharedParts } from "./slot-directory";
+import { checkEmptySlot } from "./slot-block";
+import { checkEmptyDirectory } from "./slot-directory";
 import { KeyHash, nextBucket, SlotTable } from "./slot-table";
 import { valueCount } from "./value";
 import { SlotWalk } from "./walk";
@@ -75,6 +76,7 @@ const passedCounts: usize = memory.data(1024 * 4, 16);
 
 /** Checks the buckets of a table; while they are being moved, both the old and the new row. */
 function checkTable(table: SlotTable): bool {
+  if (table.isSingle) return true;
   if (!table.isMoving) return checkBuckets(table.buckets, table.bucketCount, table.bucketCount);
   const move = table.move;
   if (move.table != changetype<usize>(table) || move.moved >= move.oldCount) return false;
@@ -129,13 +131,13 @@ function checkMarks(buckets: usize, bucketCount: u32, count: u32, passed: usize)
   return true;
 }
 
-/** Checks all tables of a database: counts, occupancy bits, tags, home buckets, and that each key is found. */
+/** Checks all tables of a database: counts, tags, home buckets, and that each key is found. */
 function checkDatabase(database: Database): bool {
   let keys: u32 = 0;
   let expires: u32 = 0;
   for (let group: u32 = 0; group < SLOT_COUNT >> 7; group++) {
     let used: u32 = 0;
-    for (let at: u32 = 0; at < 128; at++) used += database.factsOf((group << 7) + at).used;
+    for (let at: u32 = 0; at < 128; at++) used += database.countsOf((group << 7) + at).used;
     if (used != database.keysInGroup(group << 7)) return false;
   }
   for (
@@ -147,7 +149,6 @@ function checkDatabase(database: Database): bool {
     const facts = database.factsOf(slot);
     if (((table.interest & Interest.Tracking) != 0) != isTracked) return false;
     if (((table.interest & Interest.Watch) != 0) != (facts.watchers != 0)) return false;
-    if (database.isOccupied(slot) != facts.used > 0) return false;
     if ((table.buckets == 0) != (table.bucketCount == 0)) return false;
     let used: u32 = 0;
     let expiring: u32 = 0;
@@ -162,7 +163,8 @@ function checkDatabase(database: Database): bool {
       if (find(database, slot, Entry.keyPtr(e), Entry.keyLength(e)) != e) return false;
       if (!checkValue(database, slot, e)) return false;
     }
-    if (used != facts.used || expiring != facts.expires) return false;
+    if (used != database.countsOf(slot).used || expiring != facts.expires) return false;
+    if ((used == 0) != (table.bucketCount == 0) || (used == 1) != table.isSingle) return false;
     if (!checkTable(table)) return false;
     keys += used;
     expires += expiring;
@@ -184,5 +186,5 @@ export function checkDatabases(): bool {
     if (databaseExists(index) != (nextExisting(index) == index)) return false;
     if (databaseExists(index) && !checkDatabase(databaseAt(index))) return false;
   }
-  return checkNames() && checkSharedParts(isTracked ? Interest.Tracking : 0);
+  return checkNames() && checkEmptyDirectory() && checkEmptySlot(isTracked ? Interest.Tracking : 0);
 }

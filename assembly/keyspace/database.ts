@@ -13,17 +13,21 @@ import { NEVER } from "../structures/hash/expiring-fields";
 import { hashNextExpiry } from "../structures/hash/value";
 import { Entry } from "./entry";
 import { ExpiryWalks } from "./expiry-walk";
-import { initEmptyDirectory, SlotDirectory, SlotFacts } from "./slot-directory";
+import { initEmptySlot, SlotFacts, setDefaultInterest } from "./slot-block";
+import { SlotDirectory } from "./slot-directory";
 import {
+  addFirstBucket,
   addToTable,
   continueMove,
   dropTable,
   KeyHash,
+  keepSingle,
   MOVING,
   nextBucket,
   removeFromTable,
   resizeBytes,
   resizeTable,
+  SINGLE,
   SlotTable,
 } from "./slot-table";
 import { SnapshotMarks } from "./snapshot-marks";
@@ -71,7 +75,7 @@ export function initDatabases(count: u32, seed: u64): void {
   const bitsBytes = ((<usize>count + 63) >> 6) << 3;
   existingBits = alloc(bitsBytes);
   memory.fill(existingBits, 0, bitsBytes);
-  initEmptyDirectory();
+  initEmptySlot();
   createDatabase(0);
 }
 
@@ -114,7 +118,7 @@ export let isTracked: bool = false;
 
 export function setTracked(on: bool): void {
   isTracked = on;
-  SlotDirectory.setDefaultInterest(on ? Interest.Tracking : 0);
+  setDefaultInterest(on ? Interest.Tracking : 0);
   for (let index: u32 = 0; index < databaseCount; index++) {
     if (databaseExists(index)) markTracked(databaseAt(index));
   }
@@ -209,7 +213,7 @@ function cancelRelease(database: Database): void {
   before.nextToRelease = database.nextToRelease;
 }
 
-/** Frees empty blocks of slots and empty databases. No caller may hold a `Database`, `SlotTable` or `SlotFacts`. */
+/** Frees empty slots and empty databases. No caller may hold a `Database`, `SlotTable` or `SlotFacts`. */
 export function releaseUnused(): void {
   while (firstToRelease != 0) {
     const database = changetype<Database>(firstToRelease);
@@ -231,7 +235,7 @@ export function releaseUnused(): void {
 
 // Searching. `find` stores the position where it ended, so that insert, replace and remove need no second search.
 
-/** Address of the cell in the bucket that holds the found entry. */
+/** Address of the cell in the bucket that holds the found entry, or 0 if that is the single entry of its table. */
 let foundCell: usize = 0;
 let foundIndex: u32 = 0;
 let searchHash: u32 = 0;
@@ -253,8 +257,8 @@ export function prefetchBucket(ptr: usize, hash: u32): usize {
   const table = changetype<SlotTable>(ptr);
   let buckets = table.buckets;
   let bucketCount = table.bucketCount;
-  if (bucketCount - 1 >= MOVING - 1) {
-    if (bucketCount == 0) return 0;
+  if (!table.hasOneRow) {
+    if (bucketCount != MOVING) return 0;
     const move = table.move;
     const moved = move.isMoved(hash);
     buckets = moved ? move.fresh : move.old;
@@ -283,9 +287,13 @@ export function find(database: Database, slot: u32, key: usize, length: u32): us
   const table = database.table(slot);
   let buckets = table.buckets;
   let bucketCount = table.bucketCount;
-  // Unsigned wraparound lets one comparison detect both rare cases: the table has no buckets, or is being resized.
-  if (bucketCount - 1 >= MOVING - 1) {
+  if (!table.hasOneRow) {
     if (bucketCount == 0) return 0;
+    if (bucketCount == SINGLE) {
+      if (!Entry.hasKey(buckets, key, length)) return 0;
+      foundCell = 0;
+      return buckets;
+    }
     const move = table.move;
     const moved = move.isMoved(hash);
     buckets = moved ? move.fresh : move.old;
@@ -315,20 +323,32 @@ export function find(database: Database, slot: u32, key: usize, length: u32): us
 
 /** Replaces the entry that was just found by its new version, and updates the numbers of keys with an expiry time. */
 export function replaceFound(database: Database, slot: u32, e: usize): void {
+  const has = Entry.expires(e);
+  const had = foundCell == 0 ? replaceSingle(database, slot, e) : replaceInBucket(e);
+  if (!had && !has) return;
+  const facts = database.allocateFacts(slot);
+  if (has) noteExpiry(facts, Entry.expireAt(e));
+  if (had == has) return;
+  const change: u32 = has ? 1 : -1;
+  facts.expires += change;
+  database.expires += change;
+}
+
+/** Returns whether the replaced entry had an expiry time. It may have been freed, so it cannot be asked. */
+function replaceSingle(database: Database, slot: u32, e: usize): bool {
+  database.table(slot).buckets = e;
+  return database.factsOf(slot).expires != 0;
+}
+
+/** As `replaceSingle`, for an entry in a bucket. */
+function replaceInBucket(e: usize): bool {
   store<usize>(foundCell, e);
   const maskPtr = foundCell - 16 - ((<usize>foundIndex) << 2) + 12;
   const bit = (<u32>1) << foundIndex;
   const mask = <u32>load<u16>(maskPtr);
   const had = (mask & bit) != 0;
-  const has = Entry.expires(e);
-  if (!had && !has) return;
-  const facts = database.factsOf(slot);
-  if (has) noteExpiry(facts, Entry.expireAt(e));
-  if (had == has) return;
-  store<u16>(maskPtr, <u16>(mask ^ bit));
-  const change: u32 = has ? 1 : -1;
-  facts.expires += change;
-  database.expires += change;
+  if (had != Entry.expires(e)) store<u16>(maskPtr, <u16>(mask ^ bit));
+  return had;
 }
 
 function noteExpiry(facts: SlotFacts, expireAt: i64): void {
@@ -342,23 +362,24 @@ function noteExpiry(facts: SlotFacts, expireAt: i64): void {
 export function insertSearched(database: Database, slot: u32, e: usize): void {
   database.allocateSlot(slot);
   const table = database.table(slot);
-  const facts = database.factsOf(slot);
+  const counts = database.countsOf(slot);
   const count = table.bucketCount;
-  const used = facts.used;
+  const used = counts.used;
   // A table grows when it is 7/8 full, except that a table of one bucket may fill up completely. An incremental resize
   // finishes long before the new buckets are full.
-  if (count >= MOVING) continueMove(table);
-  else if (used * 8 >= count * WIDTH * 7 && (count != 1 || used == WIDTH)) {
+  if (count == MOVING) continueMove(table);
+  else if (count == SINGLE) addFirstBucket(table);
+  else if (used >= WIDTH && used * 8 >= count * WIDTH * 7) {
     resizeTable(table, largerCount(count));
   }
   addToTable(table, e, searchHash);
   if ((table.interest & Interest.Snapshot) != 0)
     SnapshotMarks.markNew(changetype<usize>(database), slot, e, searchHash);
-  facts.used = used + 1;
+  counts.used = used + 1;
   database.keys++;
   database.countInGroup(slot, 1);
-  if (used == 0) database.markOccupied(slot);
   if (Entry.expires(e)) {
+    const facts = database.allocateFacts(slot);
     noteExpiry(facts, Entry.expireAt(e));
     facts.expires++;
     database.expires++;
@@ -385,7 +406,7 @@ export function noteFieldExpiry(database: Database, slot: u32, at: i64): void {
   if (at == NEVER) return;
   Stats.dueBy(<f64>at);
   const tick = fieldTick(at);
-  const facts = database.factsOf(slot);
+  const facts = database.allocateFacts(slot);
   ExpiryWalks.fields.noteExpiry(changetype<usize>(facts), <f64>at);
   if (facts.fieldExpiry == 0 || tick < facts.fieldExpiry) facts.fieldExpiry = tick;
   // Use the slot's bound rather than `tick`. A slot that was empty may have kept an earlier bound, which was skipped
@@ -396,36 +417,38 @@ export function noteFieldExpiry(database: Database, slot: u32, at: i64): void {
 }
 
 function largerCount(count: u32): u32 {
-  if (count < 2) return count + 1;
   return count + ((count + 1) >> 1);
+}
+
+/** Takes the entry that was just found out of its bucket. Returns whether it has an expiry time. */
+function removeFromBucket(table: SlotTable): bool {
+  const bucket = foundCell - 16 - ((<usize>foundIndex) << 2);
+  removeFromTable(table, bucket, foundIndex, KeyHash.ofEntry(load<usize>(foundCell)));
+  const mask = <u32>load<u16>(bucket, 12);
+  const bit = (<u32>1) << foundIndex;
+  store<u16>(bucket, <u16>(mask & ~bit), 12);
+  return (mask & bit) != 0;
 }
 
 /** Removes the entry that was just found from its table. The entry itself then belongs to the caller. */
 export function removeFound(database: Database, slot: u32): void {
   const table = database.table(slot);
-  const facts = database.factsOf(slot);
-  const bucket = foundCell - 16 - ((<usize>foundIndex) << 2);
-  const e = load<usize>(foundCell);
-  removeFromTable(table, bucket, foundIndex, KeyHash.ofEntry(e));
-  const mask = <u32>load<u16>(bucket, 12);
-  const bit = (<u32>1) << foundIndex;
-  if ((mask & bit) != 0) {
-    store<u16>(bucket, <u16>(mask ^ bit), 12);
-    facts.expires--;
+  const counts = database.countsOf(slot);
+  const expires = table.isSingle ? Entry.expires(table.buckets) : removeFromBucket(table);
+  if (expires) {
+    database.factsOf(slot).expires--;
     database.expires--;
   }
-  const used = facts.used - 1;
-  facts.used = used;
+  const used = counts.used - 1;
+  counts.used = used;
   database.keys--;
   database.countInGroup(slot, -1);
+  const bucketCount = table.bucketCount;
   if (used == 0) {
     dropTable(table);
-    database.markVacant(slot);
     releaseSlotLater(database, slot);
-    return;
-  }
-  const bucketCount = table.bucketCount;
-  if (bucketCount >= MOVING) continueMove(table);
+  } else if (used == 1) keepSingle(table);
+  else if (bucketCount == MOVING) continueMove(table);
   else if (bucketCount > 2 && used < bucketCount * 3) {
     const smaller = (bucketCount + 1) >> 1;
     // Removing must also work when there is no memory left.

@@ -63,11 +63,15 @@ export class ExpiryWalks {
     if (ExpiryWalks.fields.table == table) ExpiryWalks.fields.skip(count);
   }
 
-  /** Ends the walks in the tables from address `start` up to `end`, which are about to be freed. */
-  static stopBetween(start: usize, end: usize): void {
-    const keys = ExpiryWalks.keys;
-    const fields = ExpiryWalks.fields;
-    if (keys.table >= start && keys.table < end) keys.stop();
-    if (fields.table >= start && fields.table < end) fields.stop();
+  /** Notes the new address of the table that belongs to these facts. */
+  @inline static follow(facts: usize, table: usize): void {
+    if (ExpiryWalks.keys.facts == facts) ExpiryWalks.keys.table = table;
+    if (ExpiryWalks.fields.facts == facts) ExpiryWalks.fields.table = table;
+  }
+
+  /** Ends the walks in the slot whose facts are about to be freed. */
+  static stopFor(facts: usize): void {
+    if (ExpiryWalks.keys.facts == facts) ExpiryWalks.keys.stop();
+    if (ExpiryWalks.fields.facts == facts) ExpiryWalks.fields.stop();
   }
 }

@@ -101,10 +101,10 @@ function expireReplicaKey(record: usize): void {
 
 /** Continues from the slot at which the last slice ended. Returns false when the budget is used up. */
 function expireDatabase(database: Database): bool {
-  let slot = nextOccupied(database, cycleSlot);
+  let slot = database.nextExpiring(cycleSlot);
   while (slot < SLOT_COUNT) {
     const facts = database.factsOf(slot);
-    if (facts.expires != 0 && !HiddenSlots.has(slot)) {
+    if (!HiddenSlots.has(slot)) {
       let done = facts.nextExpiry >= <f64>now;
       while (!done && budgetLeft > 0) done = expireSlot(database, slot);
       if (budgetLeft <= 0) {
@@ -114,7 +114,7 @@ function expireDatabase(database: Database): bool {
       }
       Stats.dueBy(facts.nextExpiry);
     }
-    slot = nextOccupied(database, slot + 1);
+    slot = database.nextExpiring(slot + 1);
   }
   cycleSlot = 0;
   return true;

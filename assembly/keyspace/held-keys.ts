@@ -49,8 +49,9 @@ export function holdExpired(fromMs: f64, untilMs: f64): void {
 function makeSlotsDue(database: Database): void {
   let slot = nextOccupied(database, 0);
   for (; slot < SLOT_COUNT; slot = nextOccupied(database, slot + 1)) {
-    database.factsOf(slot).nextExpiry = 0;
-    noteFieldExpiry(database, slot, 0);
+    const facts = database.factsOf(slot);
+    if (facts.expires != 0) facts.nextExpiry = 0;
+    if (facts.fieldExpiry != 0) noteFieldExpiry(database, slot, 0);
   }
 }
 

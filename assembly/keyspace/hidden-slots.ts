@@ -37,7 +37,7 @@ export class HiddenSlots {
       slot = database.nextAllocated(slot + 1)
     ) {
       if (!HiddenSlots.has(slot)) continue;
-      keys -= volatile ? database.factsOf(slot).expires : database.factsOf(slot).used;
+      keys -= volatile ? database.factsOf(slot).expires : database.countsOf(slot).used;
     }
     return keys;
   }

@@ -4,8 +4,7 @@ import { Bucket } from "../base/bucket";
 import { nextRandom, randomBelow } from "../base/random";
 import { Database, SLOT_COUNT } from "./database";
 import { HiddenSlots } from "./hidden-slots";
-import { BLOCK_SLOTS, SlotFacts } from "./slot-directory";
-import { nextOccupied, randomSlot } from "./walk";
+import { randomSlot } from "./walk";
 
 /** Maximum number of keys per call. */
 export const SAMPLE_MAX: u32 = 64;
@@ -53,19 +52,9 @@ export function sampleKeys(database: Database, wanted: u32, volatile: bool): u32
 }
 
 function nextExpiring(database: Database, from: u32): u32 {
-  for (
-    let slot = nextOccupied(database, from);
-    slot < SLOT_COUNT;
-    slot = nextOccupied(database, slot)
-  ) {
-    // The `SlotFacts` of a block are contiguous in memory, so a pointer can step through them.
-    let factsPtr = changetype<usize>(database.factsOf(slot));
-    do {
-      if (changetype<SlotFacts>(factsPtr).expires != 0 && !HiddenSlots.has(slot)) return slot;
-      factsPtr += offsetof<SlotFacts>();
-    } while (++slot % BLOCK_SLOTS != 0);
-  }
-  return SLOT_COUNT;
+  let slot = database.nextExpiring(from);
+  while (slot < SLOT_COUNT && HiddenSlots.has(slot)) slot = database.nextExpiring(slot + 1);
+  return slot;
 }
 
 /** Adds keys of the slot, beginning at a random position in a random bucket. */

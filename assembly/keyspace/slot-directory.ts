@@ -1,114 +1,72 @@
 /**
- * Finds the table and the counters of each slot of a database. They are allocated in blocks of 16 slots, and only where
- * needed, so that a database with a few keys is small.
+ * Finds the table and the counters of each slot of a database. Only slots that are in use are stored, in the blocks of
+ * `slot-block.ts`, so that the size of a small database follows the number of its keys.
  *
- *   directory   +0 1 024 x u32 address of the block   +4096 128 x u32 keys per group of 128 slots
- *   block       +0 16 x `SlotTable`   +128 16 x `SlotFacts`   +512 `SlotBlock`
+ *   +0 512 x `SlotBlock`   +4096 128 x u32 keys per group of 128 slots   +4608 512 bits: blocks to examine
  *
- * All missing blocks share `emptyBlock`, and all databases without blocks share `emptyDirectory`. A lookup therefore
- * needs no branch, but code that stores anything for a slot without keys must call `allocateSlot` first. Blocks never
- * move.
+ * All databases without blocks share `emptyDirectory`. Code that stores anything for a slot without keys must call
+ * `allocateSlot` first. That moves the tables and counts of other slots, and so does `releaseBlocks`.
  */
-import { Interest, Stat } from "../abi";
-import { alloc, free } from "../base/memory";
+import { Stat } from "../abi";
+import { alloc, free, hasFreeMemory, roundedSize, usableSize } from "../base/memory";
 import { Stats } from "../base/stats";
 import { ExpiryWalks } from "./expiry-walk";
+import {
+  BLOCK_BYTES_MAX,
+  BLOCK_SLOTS,
+  emptyFacts,
+  FACTS_BYTES,
+  SLOT_BYTES,
+  SlotBlock,
+  SlotCounts,
+  SlotFacts,
+} from "./slot-block";
 import { SlotTable } from "./slot-table";
 
-/** 24 bytes. Data about a slot that is needed only by writes that add, remove or expire keys. */
-@unmanaged
-export class SlotFacts {
-  used: u32;
-  expires: u32;
-  /** Lower bound of the expiry times of the slot's entries, in milliseconds. */
-  nextExpiry: f64;
-  /** The dict of the slot's watched keys, or 0; see `watched-keys.ts`. */
-  watchers: usize;
-  /** Lower bound of the expiry times of hash fields in the slot, as a tick (see `fieldTick`); 0: no field expires. */
-  fieldExpiry: u32;
-}
-if (offsetof<SlotFacts>() != 24) ERROR("SlotFacts must be 24 bytes");
-
-/** The bookkeeping at the end of a block. */
-@unmanaged
-class SlotBlock {
-  /** One bit per slot, set when the slot holds keys. */
-  occupied: u32;
-  firstSlot: u32;
-  /** Link in the list of blocks that `releaseBlocks` will examine. */
-  nextListed: usize;
-  isListed: bool;
-
-  @inline static at(blockPtr: usize): SlotBlock {
-    return changetype<SlotBlock>(blockPtr + BOOKKEEPING_OFFSET);
-  }
-}
-
-export const BLOCK_SLOTS: u32 = 16;
-const BLOCK_COUNT: u32 = 1024;
+const BLOCK_COUNT: u32 = 512;
 const GROUP_SLOTS: u32 = 128;
 const SLOTS_END: u32 = BLOCK_COUNT * BLOCK_SLOTS;
-const FACTS_OFFSET: usize = 128;
-const BOOKKEEPING_OFFSET: usize = 512;
-/** An odd number of cache lines, so that the tables of different blocks do not compete for the same CPU cache sets. */
-const BLOCK_BYTES: usize = 576;
 const GROUPS_OFFSET: usize = 4096;
-const DIRECTORY_BYTES: usize = 4608;
+const LISTED_OFFSET: usize = 4608;
+const DIRECTORY_BYTES: usize = 4672;
 
-const emptyBlock: usize = memory.data(<i32>BLOCK_BYTES, 16);
 const emptyDirectory: usize = memory.data(<i32>DIRECTORY_BYTES, 16);
-
-export function initEmptyDirectory(): void {
-  for (let at: usize = 0; at < GROUPS_OFFSET; at += 4)
-    store<usize>(emptyDirectory + at, emptyBlock);
-}
 
 /** The part of a `Database` that manages its slots. */
 @unmanaged
 export class SlotDirectory {
   private directory: usize;
-  private firstListed: usize;
   blockCount: u32;
+  /** The memory of the directory, the blocks and the facts. */
+  directoryBytes: usize;
 
-  /** Returns the most memory that `allocateSlot` needs for this many slots of one database. */
+  /** Returns the most memory that `allocateSlot` and `allocateFacts` need for this many slots of one database. */
   @inline static bytesFor(slotCount: u32): usize {
-    return DIRECTORY_BYTES + <usize>min(slotCount, BLOCK_COUNT) * BLOCK_BYTES;
-  }
-
-  /** Sets the `Interest` bits of all slots without a block. New blocks start with these bits. */
-  static setDefaultInterest(bits: u32): void {
-    for (let at: usize = 0; at < FACTS_OFFSET; at += 8) {
-      changetype<SlotTable>(emptyBlock + at).interest = bits;
-    }
+    const blockBytes = <usize>min(slotCount, BLOCK_COUNT) * BLOCK_BYTES_MAX;
+    return DIRECTORY_BYTES + blockBytes + <usize>min(slotCount, SLOTS_END) * FACTS_BYTES;
   }
 
   initDirectory(): void {
     this.directory = emptyDirectory;
-    this.firstListed = 0;
     this.blockCount = 0;
+    this.directoryBytes = 0;
   }
 
-  get directoryBytes(): usize {
-    return this.blockCount == 0 ? 0 : SlotDirectory.bytesFor(this.blockCount);
-  }
-
-  @inline private cellOf(slot: u32): usize {
-    return this.directory + ((<usize>slot >> 4) << 2);
-  }
-  @inline private blockOf(slot: u32): usize {
-    return load<usize>(this.cellOf(slot));
+  @inline private blockOf(slot: u32): SlotBlock {
+    return changetype<SlotBlock>(this.directory + ((<usize>slot >> 5) << 3));
   }
   @inline private groupOf(slot: u32): usize {
     return this.directory + GROUPS_OFFSET + ((<usize>slot >> 7) << 2);
   }
-  @inline isAllocated(slot: u32): bool {
-    return this.blockOf(slot) != emptyBlock;
-  }
   @inline table(slot: u32): SlotTable {
-    return changetype<SlotTable>(this.blockOf(slot) + ((<usize>slot & 15) << 3));
+    return this.blockOf(slot).table(slot);
   }
-  @inline factsOf(slot: u32): SlotFacts {
-    return changetype<SlotFacts>(this.blockOf(slot) + FACTS_OFFSET + (<usize>slot & 15) * 24);
+  @inline countsOf(slot: u32): SlotCounts {
+    return this.blockOf(slot).counts(slot);
+  }
+  /** Facts that are all 0 may be shared, and must not be written. `allocateFacts` returns the slot's own. */
+  factsOf(slot: u32): SlotFacts {
+    return changetype<SlotFacts>(this.countsOf(slot).factsPtr);
   }
 
   /** Returns the number of keys in the group of 128 slots that contains this slot. */
@@ -119,36 +77,39 @@ export class SlotDirectory {
     const group = this.groupOf(slot);
     store<i32>(group, load<i32>(group) + change);
   }
-  @inline isOccupied(slot: u32): bool {
-    return (SlotBlock.at(this.blockOf(slot)).occupied & (1 << (slot & 15))) != 0;
-  }
-  @inline markOccupied(slot: u32): void {
-    const block = SlotBlock.at(this.blockOf(slot));
-    block.occupied |= 1 << (slot & 15);
-  }
-  @inline markVacant(slot: u32): void {
-    const block = SlotBlock.at(this.blockOf(slot));
-    block.occupied &= ~(1 << (slot & 15));
-  }
 
   /** Returns the first slot from `from` on that holds keys, or `SLOT_COUNT`. */
   @inline nextOccupied(from: u32): u32 {
     let slot = from;
-    while (slot < SLOTS_END) {
-      const bits = SlotBlock.at(this.blockOf(slot)).occupied >> (slot & 15);
+    while (slot < SLOTS_END && this.table(slot).bucketCount == 0) {
+      const isGroupEmpty = this.keysInGroup(slot) == 0;
+      slot = isGroupEmpty ? (slot | (GROUP_SLOTS - 1)) + 1 : this.nextAllocated(slot + 1);
+    }
+    return slot;
+  }
+
+  /** Returns the first stored slot from `from` on, or `SLOT_COUNT`. */
+  nextAllocated(from: u32): u32 {
+    if (this.blockCount == 0) return SLOTS_END;
+    for (let slot = from; slot < SLOTS_END; slot = (slot | 31) + 1) {
+      const bits = this.blockOf(slot).stored >> (slot & 31);
       if (bits != 0) return slot + ctz(bits);
-      slot = (slot | 15) + 1;
-      while (slot < SLOTS_END && this.keysInGroup(slot) == 0) slot = (slot | (GROUP_SLOTS - 1)) + 1;
     }
     return SLOTS_END;
   }
 
-  /** Returns the first slot from `from` on that has a block, or `SLOT_COUNT`. */
-  nextAllocated(from: u32): u32 {
-    if (this.blockCount == 0) return SLOTS_END;
-    let slot = from;
-    while (slot < SLOTS_END && !this.isAllocated(slot)) slot = (slot | 15) + 1;
-    return slot;
+  /** Returns the first slot from `from` on that has keys with an expiry time, or `SLOT_COUNT`. */
+  nextExpiring(from: u32): u32 {
+    for (let slot = from; slot < SLOTS_END; slot = (slot | 31) + 1) {
+      const block = this.blockOf(slot);
+      let countsPtr = changetype<usize>(block.countsAt(block.rankOf(slot)));
+      for (let bits = block.stored >> (slot & 31); bits != 0; bits &= bits - 1) {
+        const facts = changetype<SlotFacts>(changetype<SlotCounts>(countsPtr).factsPtr);
+        if (facts.expires != 0) return slot + ctz(bits);
+        countsPtr += offsetof<SlotCounts>();
+      }
+    }
+    return SLOTS_END;
   }
 
   /**
@@ -164,103 +125,144 @@ export class SlotDirectory {
       first < SLOTS_END;
       first += BLOCK_SLOTS
     ) {
-      if (!this.isAllocated(first)) continue;
-      const factsPtr = this.blockOf(first) + FACTS_OFFSET;
-      for (let at: u32 = 0; at < BLOCK_SLOTS; at++) {
-        const used = changetype<SlotFacts>(factsPtr + <usize>at * 24).used;
-        if (left < used) return first + at;
+      const block = this.blockOf(first);
+      let countsPtr = changetype<usize>(block.countsAt(0));
+      for (let bits = block.stored; bits != 0; bits &= bits - 1) {
+        const used = changetype<SlotCounts>(countsPtr).used;
+        if (left < used) return first + ctz(bits);
         left -= used;
+        countsPtr += offsetof<SlotCounts>();
       }
     }
     return unreachable();
   }
 
-  /** Allocates the slot's block if it is missing. The caller must have checked that `bytesFor` bytes are available. */
+  /** Stores the slot if it is missing. The caller must have checked that `bytesFor` bytes are available. */
   @inline allocateSlot(slot: u32): void {
-    if (!this.isAllocated(slot)) this.addBlock(slot);
+    if (!this.blockOf(slot).has(slot)) this.addSlot(slot);
   }
 
-  private addBlock(slot: u32): void {
-    if (this.blockCount == 0) this.directory = allocateCopy(emptyDirectory, DIRECTORY_BYTES);
-    const ptr = allocateCopy(emptyBlock, BLOCK_BYTES);
-    SlotBlock.at(ptr).firstSlot = slot & ~15;
-    store<usize>(this.cellOf(slot), ptr);
-    this.blockCount++;
+  private addSlot(slot: u32): void {
+    if (this.blockCount == 0) this.directory = this.allocateZeroed(DIRECTORY_BYTES);
+    const block = this.blockOf(slot);
+    this.rebuildBlock(block, block.stored | bitOf(slot));
   }
 
-  /** Lists the block of an allocated slot for `releaseBlocks` if it has no keys. Returns whether the list has grown. */
-  @inline listIfVacant(slot: u32): bool {
-    const ptr = this.blockOf(slot);
-    const block = SlotBlock.at(ptr);
-    if (block.occupied != 0 || block.isListed) return false;
-    block.isListed = true;
-    block.nextListed = this.firstListed;
-    this.firstListed = ptr;
-    return true;
+  /** Returns the facts of a stored slot for writing. The caller must have checked that `bytesFor` bytes are available. */
+  allocateFacts(slot: u32): SlotFacts {
+    const counts = this.countsOf(slot);
+    if (counts.factsPtr == emptyFacts) counts.factsPtr = this.allocateZeroed(FACTS_BYTES);
+    return changetype<SlotFacts>(counts.factsPtr);
   }
 
-  /** Frees those of the listed blocks that are not needed. */
-  releaseBlocks(): void {
-    while (this.firstListed != 0) {
-      const ptr = this.firstListed;
-      const block = SlotBlock.at(ptr);
-      this.firstListed = block.nextListed;
-      block.isListed = false;
-      if (!isNeeded(ptr)) this.freeBlock(block.firstSlot);
+  /** Frees the facts of a stored slot if it has neither expiry times nor watched keys. No caller may hold them. */
+  releaseFacts(slot: u32): void {
+    const facts = this.factsOf(slot);
+    if (facts.expires == 0 && facts.watchers == 0 && facts.fieldExpiry == 0) {
+      this.freeFacts(this.countsOf(slot));
     }
   }
 
-  private freeBlock(slot: u32): void {
-    const ptr = this.blockOf(slot);
-    ExpiryWalks.stopBetween(ptr, ptr + FACTS_OFFSET);
-    freeCounted(ptr, BLOCK_BYTES);
-    store<usize>(this.cellOf(slot), emptyBlock);
-    if (--this.blockCount > 0) return;
-    freeCounted(this.directory, DIRECTORY_BYTES);
-    this.directory = emptyDirectory;
+  private freeFacts(counts: SlotCounts): void {
+    if (counts.factsPtr == emptyFacts) return;
+    ExpiryWalks.stopFor(counts.factsPtr);
+    this.freeCounted(counts.factsPtr);
+    counts.factsPtr = emptyFacts;
+  }
+
+  /** Lists the block of a stored slot for `releaseBlocks` if the slot has no keys. Returns whether it has none. */
+  @inline listIfVacant(slot: u32): bool {
+    if (this.table(slot).bucketCount != 0) return false;
+    const word = this.directory + LISTED_OFFSET + ((<usize>slot >> 10) << 2);
+    store<u32>(word, load<u32>(word) | bitOf(slot >> 5));
+    return true;
+  }
+
+  /** Removes the slots that are not needed from the listed blocks. */
+  releaseBlocks(): void {
+    for (let index: u32 = 0; index < BLOCK_COUNT && this.blockCount > 0; index += 32) {
+      const word = this.directory + LISTED_OFFSET + (<usize>index >> 3);
+      let listed = load<u32>(word);
+      store<u32>(word, 0);
+      for (; listed != 0; listed &= listed - 1) {
+        const block = this.blockOf((index + ctz(listed)) * BLOCK_SLOTS);
+        this.keepSlots(block, block.neededSlots());
+      }
+    }
   }
 
   /** Frees all blocks. Their tables must be empty. */
   freeBlocks(): void {
-    this.firstListed = 0;
     for (let slot = this.nextAllocated(0); slot < SLOTS_END; slot = this.nextAllocated(slot)) {
-      this.freeBlock(slot);
+      this.keepSlots(this.blockOf(slot), 0);
     }
   }
-}
 
-/**
- * A block is needed while it has keys, or keys of its slots are watched or being migrated. A snapshot does not need an
- * empty block: it has saved or taken over each key before the key was removed.
- */
-function isNeeded(blockPtr: usize): bool {
-  if (SlotBlock.at(blockPtr).occupied != 0) return true;
-  let interest: u32 = 0;
-  for (let at: usize = 0; at < FACTS_OFFSET; at += 8) {
-    interest |= changetype<SlotTable>(blockPtr + at).interest;
+  /** Removes all other slots from the block, and frees the directory with its last slot. */
+  private keepSlots(block: SlotBlock, kept: u32): void {
+    if (kept == block.stored) return;
+    for (let bits = block.stored & ~kept; bits != 0; bits &= bits - 1) {
+      this.freeFacts(block.countsAt(block.rankOf(ctz(bits))));
+    }
+    this.rebuildBlock(block, kept);
+    if (this.blockCount > 0) return;
+    this.freeCounted(this.directory);
+    this.directory = emptyDirectory;
   }
-  return (interest & (Interest.Watch | Interest.Moving)) != 0;
-}
 
-function allocateCopy(source: usize, bytes: usize): usize {
-  const ptr = alloc(bytes);
-  memory.copy(ptr, source, bytes);
-  Stats.add(Stat.TableMemory, <f64>bytes);
-  return ptr;
-}
-
-function freeCounted(ptr: usize, bytes: usize): void {
-  free(ptr);
-  Stats.add(Stat.TableMemory, -(<f64>bytes));
-}
-
-/** For tests: returns whether the shared block and directory hold nothing but the default `Interest` bits. */
-export function checkSharedParts(defaultInterest: u32): bool {
-  for (let at: usize = 0; at < BLOCK_BYTES; at += 8) {
-    if (load<u64>(emptyBlock + at) != <u64>(at < FACTS_OFFSET ? defaultInterest : 0)) return false;
+  /** Makes the block store exactly these slots. The new ones among them are empty. */
+  private rebuildBlock(block: SlotBlock, stored: u32): void {
+    block.takeOut(stored);
+    this.resizeBlock(block, popcnt(stored));
+    block.putBack();
   }
+
+  /** Gives the block room for `count` slots, without keeping its content. */
+  private resizeBlock(block: SlotBlock, count: u32): void {
+    // Blocks grow together, and would leave a half-empty slab behind in every size class if they used all of them.
+    const capacity = count <= 4 ? count : (count + 3) & ~3;
+    const bytes = <usize>capacity * SLOT_BYTES;
+    const old = block.ptr;
+    if (old != 0) {
+      const oldBytes = usableSize(old);
+      if (bytes == oldBytes) return;
+      // Removing must also work when there is no memory left.
+      if (bytes != 0 && bytes < oldBytes && !hasFreeMemory(bytes, bytes)) return;
+      this.freeCounted(old);
+      this.blockCount--;
+    }
+    block.ptr = bytes == 0 ? 0 : this.allocateCounted(bytes);
+    if (bytes != 0) this.blockCount++;
+  }
+
+  private allocateCounted(bytes: usize): usize {
+    this.directoryBytes += roundedSize(bytes);
+    Stats.add(Stat.TableMemory, <f64>roundedSize(bytes));
+    return alloc(bytes);
+  }
+
+  private allocateZeroed(bytes: usize): usize {
+    const ptr = this.allocateCounted(bytes);
+    memory.fill(ptr, 0, bytes);
+    return ptr;
+  }
+
+  private freeCounted(ptr: usize): void {
+    this.directoryBytes -= usableSize(ptr);
+    Stats.add(Stat.TableMemory, -(<f64>usableSize(ptr)));
+    free(ptr);
+  }
+}
+
+/** Returns the bit for this position in a word of 32 bits. */
+function bitOf(position: u32): u32 {
+  return (<u32>1) << (position & 31);
+}
+
+/** For tests: returns whether the shared directory is still empty. */
+export function checkEmptyDirectory(): bool {
   for (let at: usize = 0; at < DIRECTORY_BYTES; at += 4) {
-    if (load<usize>(emptyDirectory + at) != (at < GROUPS_OFFSET ? emptyBlock : 0)) return false;
+    if (load<u32>(emptyDirectory + at) != 0) return false;
   }
   return true;
 }

@@ -8,6 +8,8 @@
  *   bucket   +0 12 x u8 tag (0: free)   +12 u16 which entries expire   +14 u8 overflow   +15 unused
  *            +16 12 x u32 address of the entry
  *
+ * A table with a single entry has no bucket, but points to that entry. Most tables of a small database are like this.
+ *
  * Tables of more than 512 buckets are not resized at once, but have two rows of buckets for a while. Both are in order
  * of hash, so one hash divides them: entries below it are in the new row, the others still in the old one, and a search
  * examines only one row. Each insertion and removal moves the keys of one old bucket, and so does the host when it is
@@ -30,12 +32,18 @@ const NEIGHBOURS_MAX: u32 = 128;
 /** 2^32 divided by the golden ratio. */
 const GOLDEN_SHARE: u32 = 0x9e3779b9;
 
-const INTEREST_MASK: usize = 63;
+const INTEREST_BITS: u32 = 4;
+const INTEREST_MASK: u32 = 15;
 /**
- * A `bucketCount` of at least this value marks a table that is being resized incrementally (a "move"). The table then
- * has an old and a new bucket array ("rows"), and `taggedBuckets` points to its `TableMove`.
+ * This `bucketCount` marks a table that is being resized incrementally (a "move"). The table then has an old and a new
+ * bucket array ("rows"), and `buckets` points to its `TableMove`. No real count is as high: it would need 8 GiB.
  */
-export const MOVING: u32 = 0x80000000;
+export const MOVING: u32 = 1 << 27;
+/** This `bucketCount` marks a table with a single entry, to which `buckets` points. */
+export const SINGLE: u32 = MOVING + 1;
+
+/** The bucket that `SlotTable.bucketAt` shows for a single entry. */
+const singleBucket: usize = memory.data(<i32>BUCKET, 16);
 
 export class KeyHash {
   @inline static of(key: usize, length: u32): u32 {
@@ -81,31 +89,38 @@ function reachesAll(bucketCount: u32): bool {
 }
 
 /**
- * 8 bytes. The tables of 16 slots lie next to each other. They hold only what a search needs, so that all tables of a
+ * 8 bytes. The tables of 32 slots lie next to each other. They hold only what a search needs, so that all tables of a
  * database (128 KiB) stay in the cache. Another cache miss would double the cost of a GET.
  */
 @unmanaged
 export class SlotTable {
-  /** Address of the buckets. Its low six bits are free and hold `Interest`. */
-  taggedBuckets: usize;
-  /** The number of buckets, which may be 0, or `MOVING` during an incremental resize. */
-  bucketCount: u32;
+  /** Address of the buckets, or of what `MOVING` and `SINGLE` describe. */
+  buckets: usize;
+  private countAndInterest: u32;
 
-  @inline get buckets(): usize {
-    return this.taggedBuckets & ~INTEREST_MASK;
+  /** The number of buckets, or `MOVING` or `SINGLE`. It is 0 if and only if the table has no entries. */
+  @inline get bucketCount(): u32 {
+    return this.countAndInterest >> INTEREST_BITS;
   }
-  @inline set buckets(ptr: usize) {
-    this.taggedBuckets = ptr | (this.taggedBuckets & INTEREST_MASK);
+  @inline set bucketCount(count: u32) {
+    this.countAndInterest = (count << INTEREST_BITS) | this.interest;
   }
   /** `Interest` bits: what must be notified before a key of this slot changes. */
   @inline get interest(): u32 {
-    return <u32>(this.taggedBuckets & INTEREST_MASK);
+    return this.countAndInterest & INTEREST_MASK;
   }
   @inline set interest(bits: u32) {
-    this.taggedBuckets = (this.taggedBuckets & ~INTEREST_MASK) | <usize>bits;
+    this.countAndInterest = (this.countAndInterest & ~INTEREST_MASK) | bits;
   }
   @inline get isMoving(): bool {
-    return this.bucketCount >= MOVING;
+    return this.bucketCount == MOVING;
+  }
+  @inline get isSingle(): bool {
+    return this.bucketCount == SINGLE;
+  }
+  /** Whether `buckets` and `bucketCount` describe a row of buckets. Unsigned wraparound also excludes a count of 0. */
+  @inline get hasOneRow(): bool {
+    return this.bucketCount - 1 < MOVING - 1;
   }
   /** Valid only while the table has two rows. */
   @inline get move(): TableMove {
@@ -113,6 +128,7 @@ export class SlotTable {
   }
   /** Returns the number of allocated buckets in all rows. */
   get allBuckets(): u32 {
+    if (this.isSingle) return 0;
     if (!this.isMoving) return this.bucketCount;
     return this.move.oldCount + this.move.freshCount;
   }
@@ -121,10 +137,18 @@ export class SlotTable {
   // in this order misses nothing during a resize, because an unvisited entry can only move to an unvisited bucket.
 
   get walkCount(): u32 {
+    if (this.isSingle) return 1;
     if (!this.isMoving) return this.bucketCount;
     return this.move.oldCount + this.move.cleared;
   }
+  /** The bucket of a single entry is a copy for reading, which is valid until the next call. Its tag is not exact. */
   bucketAt(index: u32): usize {
+    if (this.isSingle) {
+      store<u8>(singleBucket, <u8>KeyHash.tag(0));
+      store<u16>(singleBucket, Entry.expires(this.buckets) ? 1 : 0, 12);
+      store<usize>(singleBucket, this.buckets, 16);
+      return singleBucket;
+    }
     if (!this.isMoving) return this.buckets + <usize>index * BUCKET;
     const move = this.move;
     if (index < move.oldCount) return move.old + <usize>index * BUCKET;
@@ -133,10 +157,7 @@ export class SlotTable {
 }
 if (offsetof<SlotTable>() != 8) ERROR("SlotTable must be 8 bytes");
 
-/**
- * The state of an incremental resize, which moves a table's entries from the `old` buckets to the `fresh` ones. It is
- * allocated with 64 bytes, so that the low bits of its address are free for `Interest`.
- */
+/** The state of an incremental resize, which moves a table's entries from the `old` buckets to the `fresh` ones. */
 @unmanaged
 export class TableMove {
   old: usize;
@@ -150,7 +171,7 @@ export class TableMove {
    * delay clients.
    */
   cleared: u32;
-  /** Address of the `SlotTable`. */
+  /** Address of the `SlotTable`. `slot-block.ts` updates it when the table moves. */
   table: usize;
   /** Links in the list of all moves in progress. */
   next: usize;
@@ -160,8 +181,6 @@ export class TableMove {
     return KeyHash.home(hash, this.oldCount) < this.moved;
   }
 }
-const MOVE_BYTES: usize = 64;
-if (offsetof<TableMove>() > 64) ERROR("TableMove must fit in 64 bytes");
 
 /** The first move in progress, or 0. */
 let firstMove: usize = 0;
@@ -196,15 +215,41 @@ function put(buckets: usize, bucketCount: u32, e: usize, hash: u32): void {
   }
 }
 
-/** Adds an entry to a table that has space for it. */
+/** Adds an entry to a table that is empty, or has buckets with space for it. */
 export function addToTable(table: SlotTable, e: usize, hash: u32): void {
-  if (!table.isMoving) {
+  if (table.hasOneRow) {
     put(table.buckets, table.bucketCount, e, hash);
+    return;
+  }
+  if (table.bucketCount == 0) {
+    table.buckets = e;
+    table.bucketCount = SINGLE;
     return;
   }
   const move = table.move;
   if (move.isMoved(hash)) put(move.fresh, move.freshCount, e, hash);
   else put(move.old, move.oldCount, e, hash);
+}
+
+/** Gives a table with a single entry its first bucket. */
+export function addFirstBucket(table: SlotTable): void {
+  const e = table.buckets;
+  table.buckets = alloc(BUCKET);
+  table.bucketCount = 1;
+  memory.fill(table.buckets, 0, BUCKET);
+  Stats.add(Stat.TableMemory, <f64>BUCKET);
+  put(table.buckets, 1, e, KeyHash.ofEntry(e));
+}
+
+/** Frees the buckets of a table in which only one entry is left. */
+export function keepSingle(table: SlotTable): void {
+  let index: u32 = 0;
+  while (Bucket.taken(table.bucketAt(index)) == 0) index++;
+  const bucket = table.bucketAt(index);
+  const e = load<usize>(bucket + 16 + ((<usize>ctz(Bucket.taken(bucket))) << 2));
+  ExpiryWalks.stopIn(changetype<usize>(table));
+  dropTable(table);
+  addToTable(table, e, 0);
 }
 
 /** Initializes some more of the new buckets. */
@@ -273,7 +318,7 @@ export function resizeTable(table: SlotTable, bucketCount: u32): void {
 }
 
 function beginMove(table: SlotTable, bucketCount: u32): void {
-  const move = changetype<TableMove>(alloc(MOVE_BYTES));
+  const move = changetype<TableMove>(alloc(offsetof<TableMove>()));
   move.old = table.buckets;
   move.oldCount = table.bucketCount;
   move.moved = 0;
@@ -350,13 +395,10 @@ export function continueMoves(budget: u32): u32 {
   return firstMove == 0 ? 0 : 1;
 }
 
-/** Shortens a table with one row. Only its first `bucketCount` buckets may hold entries. */
+/** Shortens a table with one row. Only its first `bucketCount` buckets, at least one, may hold entries. */
 export function shortenTable(table: SlotTable, bucketCount: u32): void {
   Stats.add(Stat.TableMemory, -(<f64>(table.bucketCount - bucketCount) * <f64>BUCKET));
   table.bucketCount = bucketCount;
-  if (bucketCount > 0) return;
-  free(table.buckets);
-  table.buckets = 0;
 }
 
 /** Shortens the new row of a table with two rows. Only its first `cleared` buckets may hold entries. */
@@ -365,8 +407,11 @@ export function shortenFresh(table: SlotTable, cleared: u32): void {
   if (cleared == 0) endMove(table, false);
 }
 
-/** Frees the buckets of a table without entries. */
+/** Empties a table and frees its buckets, but not its entries. */
 export function dropTable(table: SlotTable): void {
   if (table.isMoving) endMove(table, true);
-  shortenTable(table, 0);
+  if (table.hasOneRow) free(table.buckets);
+  Stats.add(Stat.TableMemory, -(<f64>table.allBuckets * <f64>BUCKET));
+  table.buckets = 0;
+  table.bucketCount = 0;
 }

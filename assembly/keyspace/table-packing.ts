@@ -37,7 +37,7 @@ export function packTables(budget: u32): bool {
     }
     const database = databaseAt(nextDatabase);
     const table = database.table(nextSlot);
-    if (table.bucketCount != 0 && !table.isMoving) {
+    if (table.hasOneRow) {
       const buckets = compact(table.buckets);
       if (buckets != table.buckets) steps += table.bucketCount;
       table.buckets = buckets;

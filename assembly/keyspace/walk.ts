@@ -25,7 +25,7 @@ export function nextOccupied(database: Database, slot: u32): u32 {
 
 /**
  * Walks through the entries of one slot: call `start`, then `next` until it returns 0. The table must not change
- * meanwhile.
+ * meanwhile, and `SlotTable.bucketAt` must not be called before the first `next`.
  */
 export class SlotWalk {
   static buckets: usize = 0;
@@ -39,7 +39,7 @@ export class SlotWalk {
     if (table.isMoving) {
       const move = table.move;
       SlotWalk.startRow(move.old, move.oldCount, changetype<usize>(move));
-    } else SlotWalk.startRow(table.buckets, table.bucketCount, 0);
+    } else SlotWalk.startRow(table.bucketAt(0), table.walkCount, 0);
   }
 
   private static startRow(buckets: usize, bucketCount: u32, rest: usize): void {
@@ -94,8 +94,8 @@ export const SCAN_MAX: u32 = 4096;
  * the end of the slot. Hashes never change, so a resize between calls cannot make the scan miss an entry.
  */
 export function scanBucket(table: SlotTable, from: u32, cells: usize): u32 {
-  let buckets = table.buckets;
-  let bucketCount = table.bucketCount;
+  let buckets = table.bucketAt(0);
+  let bucketCount = table.walkCount;
   if (bucketCount == 0) {
     scanNext = 0;
     return 0;
@@ -189,7 +189,7 @@ export function prefetchEntries(bucket: usize, taken: i32): void {
 /** Frees entries of the slot, beginning with the last bucket. Frees the table when no entry is left. */
 function freeBuckets(database: Database, slot: u32, budget: u32): u32 {
   const table = database.table(slot);
-  const facts = database.factsOf(slot);
+  const counts = database.countsOf(slot);
   let freed: u32 = 0;
   const old: u32 = table.isMoving ? table.move.oldCount : 0;
   let count = table.walkCount;
@@ -203,16 +203,16 @@ function freeBuckets(database: Database, slot: u32, budget: u32): u32 {
       freed++;
     }
   }
-  facts.used -= freed;
-  if (facts.used == 0) dropTable(table);
+  counts.used -= freed;
+  if (counts.used == 0) dropTable(table);
   else if (table.isMoving) shortenFresh(table, count - old);
   else shortenTable(table, count);
   database.keys -= freed;
   database.countInGroup(slot, -(<i32>freed));
   if (table.bucketCount > 0) return freed;
+  const facts = database.factsOf(slot);
   database.expires -= facts.expires;
-  facts.expires = 0;
-  database.markVacant(slot);
+  if (facts.expires != 0) facts.expires = 0;
   releaseSlotLater(database, slot);
   return freed;
 }

@@ -23,7 +23,6 @@ import {
 } from "./database";
 import { Entry } from "./entry";
 import { MovingKeys } from "./moving-keys";
-import { BLOCK_SLOTS } from "./slot-directory";
 import { isSaved } from "./snapshot-progress";
 import { invalidateKey } from "./tracking";
 import {
@@ -255,8 +254,12 @@ function touchReplacedKey(database: Database, other: i32, first: usize): void {
  */
 export function exchangeWatchers(a: Database, b: Database): void {
   if (!isAnyWatched() && !MovingKeys.any) return;
-  for (let first: u32 = 0; first < SLOT_COUNT; first += BLOCK_SLOTS) {
-    if (a.isAllocated(first) || b.isAllocated(first)) exchangeInBlock(a, b, first);
+  let inA = nextRegistered(a, 0);
+  let inB = nextRegistered(b, 0);
+  for (let slot = min(inA, inB); slot < SLOT_COUNT; slot = min(inA, inB)) {
+    exchangeInSlot(a, b, slot);
+    if (slot == inA) inA = nextRegistered(a, slot + 1);
+    if (slot == inB) inB = nextRegistered(b, slot + 1);
   }
 }
 
@@ -267,37 +270,43 @@ export function exchangeBytes(database: Database): usize {
 
 /**
  * Moves the WATCH and MIGRATE registrations of an empty database to its replacement. This needs no `canAllocate` check,
- * because a block is freed for each one that is allocated.
+ * because a slot is freed for each one that is allocated.
  */
 export function moveWatchers(source: Database, target: Database): void {
   source.releaseBlocks();
-  for (
-    let first = source.nextAllocated(0);
-    first < SLOT_COUNT;
-    first = source.nextAllocated(first + BLOCK_SLOTS)
-  ) {
-    exchangeInBlock(source, target, first);
+  let slot = nextRegistered(source, 0);
+  for (; slot < SLOT_COUNT; slot = nextRegistered(source, slot + 1)) {
+    exchangeInSlot(source, target, slot);
     source.releaseBlocks();
   }
 }
 
-function exchangeInBlock(a: Database, b: Database, firstSlot: u32): void {
-  const bits = <u32>Interest.Watch | Interest.Moving;
-  for (let slot = firstSlot; slot < firstSlot + BLOCK_SLOTS; slot++) {
-    if (((a.table(slot).interest | b.table(slot).interest) & bits) == 0) continue;
-    a.allocateSlot(slot);
-    b.allocateSlot(slot);
-    const left = a.factsOf(slot);
-    const right = b.factsOf(slot);
-    const watchers = left.watchers;
-    left.watchers = right.watchers;
-    right.watchers = watchers;
-    const first = a.table(slot);
-    const second = b.table(slot);
-    const interest = first.interest;
-    first.interest = (interest & ~bits) | (second.interest & bits);
-    second.interest = (second.interest & ~bits) | (interest & bits);
-    releaseSlotLater(a, slot);
-    releaseSlotLater(b, slot);
+const REGISTERED: u32 = <u32>Interest.Watch | Interest.Moving;
+
+/** Returns the first slot from `from` on with watched or migrating keys, or `SLOT_COUNT`. */
+function nextRegistered(database: Database, from: u32): u32 {
+  let slot = database.nextAllocated(from);
+  while (slot < SLOT_COUNT && (database.table(slot).interest & REGISTERED) == 0) {
+    slot = database.nextAllocated(slot + 1);
   }
+  return slot;
+}
+
+function exchangeInSlot(a: Database, b: Database, slot: u32): void {
+  a.allocateSlot(slot);
+  b.allocateSlot(slot);
+  const left = a.allocateFacts(slot);
+  const right = b.allocateFacts(slot);
+  const watchers = left.watchers;
+  left.watchers = right.watchers;
+  right.watchers = watchers;
+  a.releaseFacts(slot);
+  b.releaseFacts(slot);
+  const first = a.table(slot);
+  const second = b.table(slot);
+  const interest = first.interest;
+  first.interest = (interest & ~REGISTERED) | (second.interest & REGISTERED);
+  second.interest = (second.interest & ~REGISTERED) | (interest & REGISTERED);
+  releaseSlotLater(a, slot);
+  releaseSlotLater(b, slot);
 }

@@ -42,7 +42,7 @@ if (offsetof<WatchedKey>() != 32) ERROR("WatchedKey must be 32 bytes");
 /** Returns the first record of the key, or 0. If the key gets a new record, `linkSearched` must follow directly. */
 export function searchWatched(database: Database, slot: u32, key: usize, length: u32): usize {
   database.allocateSlot(slot);
-  const facts = database.factsOf(slot);
+  const facts = database.allocateFacts(slot);
   if (facts.watchers == 0) {
     facts.watchers = dictNew(WATCHED_HEADER);
     database.table(slot).interest |= Interest.Watch;
@@ -84,6 +84,7 @@ export function unlinkWatched(database: Database, watched: WatchedKey): void {
   if (dictCount(facts.watchers) != 0) return;
   dictFree(facts.watchers);
   facts.watchers = 0;
+  database.releaseFacts(watched.slot);
   database.table(watched.slot).interest &= ~(<u32>Interest.Watch);
   releaseSlotLater(database, watched.slot);
 }

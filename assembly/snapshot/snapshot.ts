@@ -206,7 +206,7 @@ function saveKeys(saved: SavedDatabase, database: Database): void {
   }
   let count: u32 = 0;
   let next: u32 = 0;
-  if (SnapshotMarks.hash == 0 && table.bucketCount <= SMALL_TABLE) {
+  if (SnapshotMarks.hash == 0 && table.walkCount <= SMALL_TABLE) {
     SlotWalk.start(table);
     for (let e = SlotWalk.next(); e != 0; e = SlotWalk.next()) {
       store<usize>(cells + ((<usize>count) << 2), e);

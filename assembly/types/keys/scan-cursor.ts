@@ -73,7 +73,7 @@ export class ScanCursor {
   /** Returns the highest hash up to `hash` that the next cursor can name in this slot. */
   static roundDown(slot: u32, hash: u32): u32 {
     if (isForwardedStep() || hash == 0) return hash;
-    return hash & ~(u32.MAX_VALUE >> positionBits(currentDatabase().factsOf(slot).used));
+    return hash & ~(u32.MAX_VALUE >> positionBits(currentDatabase().countsOf(slot).used));
   }
 
   /** Returns the next cursor. The hash must come from `roundDown`. */

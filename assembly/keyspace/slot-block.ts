@@ -1,0 +1,130 @@
+/**
+ * A block stores those of 32 consecutive slots that are in use, in order. A bitmap says which these are, so a slot's
+ * position is the number of bits before its own. `slot-directory.ts` allocates and finds the blocks.
+ *
+ *   +0 n x `SlotTable`   +8n n x `SlotCounts`
+ *
+ * Slots that are not stored share one empty table and its counts, which must never be written.
+ */
+import { Interest } from "../abi";
+import { ExpiryWalks } from "./expiry-walk";
+import { SlotTable } from "./slot-table";
+
+/** 20 bytes. Only slots that have had expiry times or watched keys have their own. It never moves. */
+@unmanaged
+export class SlotFacts {
+  /** Lower bound of the expiry times of the slot's entries, in milliseconds. */
+  nextExpiry: f64;
+  expires: u32;
+  /** The dict of the slot's watched keys, or 0; see `watched-keys.ts`. */
+  watchers: usize;
+  /** Lower bound of the expiry times of hash fields in the slot, as a tick (see `fieldTick`); 0: no field expires. */
+  fieldExpiry: u32;
+}
+export const FACTS_BYTES: usize = 20;
+if (offsetof<SlotFacts>() != 20) ERROR("SlotFacts must be 20 bytes");
+
+/** 8 bytes. The part of a slot that a search does not need. */
+@unmanaged
+export class SlotCounts {
+  used: u32;
+  /** The address of the slot's `SlotFacts`, which may be `emptyFacts`. */
+  factsPtr: usize;
+}
+if (offsetof<SlotCounts>() != 8) ERROR("SlotCounts must be 8 bytes");
+
+export const BLOCK_SLOTS: u32 = 32;
+export const SLOT_BYTES: usize = 16;
+export const BLOCK_BYTES_MAX: usize = 512;
+
+const emptyTable: usize = memory.data(8, 8);
+const emptyCounts: usize = memory.data(8, 8);
+export const emptyFacts: usize = memory.data(<i32>FACTS_BYTES, 8);
+/** The content of a block between `SlotBlock.takeOut` and `SlotBlock.putBack`. */
+const takenOut: usize = memory.data(<i32>BLOCK_BYTES_MAX, 16);
+
+export function initEmptySlot(): void {
+  changetype<SlotCounts>(emptyCounts).factsPtr = emptyFacts;
+}
+
+/** Sets the `Interest` bits of all slots that are not stored. New slots start with these bits. */
+export function setDefaultInterest(bits: u32): void {
+  changetype<SlotTable>(emptyTable).interest = bits;
+}
+
+/** 8 bytes in the directory. Its methods use only the lowest five bits of a slot. */
+@unmanaged
+export class SlotBlock {
+  /** One bit for each slot that the block stores. */
+  stored: u32;
+  /** The address of the content, or 0. */
+  ptr: usize;
+
+  @inline has(slot: u32): bool {
+    return ((this.stored >> (slot & 31)) & 1) != 0;
+  }
+  /** Returns the number of stored slots before this one. */
+  @inline rankOf(slot: u32): u32 {
+    return popcnt(this.stored & (((<u32>1) << (slot & 31)) - 1));
+  }
+  @inline tableAt(rank: u32): SlotTable {
+    return changetype<SlotTable>(this.ptr + ((<usize>rank) << 3));
+  }
+  @inline countsAt(rank: u32): SlotCounts {
+    return changetype<SlotCounts>(this.ptr + ((<usize>(popcnt(this.stored) + rank)) << 3));
+  }
+  @inline table(slot: u32): SlotTable {
+    return this.has(slot) ? this.tableAt(this.rankOf(slot)) : changetype<SlotTable>(emptyTable);
+  }
+  @inline counts(slot: u32): SlotCounts {
+    return this.has(slot) ? this.countsAt(this.rankOf(slot)) : changetype<SlotCounts>(emptyCounts);
+  }
+
+  /**
+   * Returns the bits of the slots that have keys, or whose keys are watched or being migrated. A snapshot does not need
+   * an empty slot: it has saved or taken over each key before the key was removed.
+   */
+  neededSlots(): u32 {
+    let needed: u32 = 0;
+    let rank: u32 = 0;
+    for (let bits = this.stored; bits != 0; bits &= bits - 1) {
+      const table = this.tableAt(rank++);
+      const isRegistered = (table.interest & (Interest.Watch | Interest.Moving)) != 0;
+      if (table.bucketCount != 0 || isRegistered) needed |= 1 << ctz(bits);
+    }
+    return needed;
+  }
+
+  /** Changes which slots are stored; new ones are empty. The caller must make `ptr` fit them, and call `putBack`. */
+  takeOut(stored: u32): void {
+    const countsOffset = (<usize>popcnt(stored)) << 3;
+    let target = takenOut;
+    for (let bits = stored; bits != 0; bits &= bits - 1) {
+      store<u64>(target, load<u64>(changetype<usize>(this.table(ctz(bits)))));
+      store<u64>(target + countsOffset, load<u64>(changetype<usize>(this.counts(ctz(bits)))));
+      target += 8;
+    }
+    this.stored = stored;
+  }
+
+  /** Writes the content to `ptr`, and updates everything that keeps the address of a table. */
+  putBack(): void {
+    const count = popcnt(this.stored);
+    memory.copy(this.ptr, takenOut, <usize>count * SLOT_BYTES);
+    for (let rank: u32 = 0; rank < count; rank++) {
+      const table = this.tableAt(rank);
+      if (table.isMoving) table.move.table = changetype<usize>(table);
+      ExpiryWalks.follow(this.countsAt(rank).factsPtr, changetype<usize>(table));
+    }
+  }
+}
+
+/** For tests: returns whether the shared empty slot holds nothing but the default `Interest` bits. */
+export function checkEmptySlot(defaultInterest: u32): bool {
+  const table = changetype<SlotTable>(emptyTable);
+  const counts = changetype<SlotCounts>(emptyCounts);
+  for (let at: usize = 0; at < FACTS_BYTES; at += 4)
+    if (load<u32>(emptyFacts + at) != 0) return false;
+  if (table.buckets != 0 || table.bucketCount != 0) return false;
+  return table.interest == defaultInterest && counts.used == 0 && counts.factsPtr == emptyFacts;
+}
