@@ -52,6 +52,10 @@ export class ExpiryWalks {
     return changetype<ExpiryWalk>(walks + 24);
   }
 
+  @inline static get isAnyRunning(): bool {
+    return (ExpiryWalks.keys.facts | ExpiryWalks.fields.facts) != 0;
+  }
+
   /** Ends the walks in a table whose buckets were replaced. */
   static stopIn(table: usize): void {
     if (ExpiryWalks.keys.table == table) ExpiryWalks.keys.stop();

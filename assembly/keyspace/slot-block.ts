@@ -8,7 +8,7 @@
  */
 import { Interest } from "../abi";
 import { ExpiryWalks } from "./expiry-walk";
-import { SlotTable } from "./slot-table";
+import { firstMove, SlotTable } from "./slot-table";
 
 /** 20 bytes. Only slots that have had expiry times or watched keys have their own. It never moves. */
 @unmanaged
@@ -34,8 +34,18 @@ export class SlotCounts {
 if (offsetof<SlotCounts>() != 8) ERROR("SlotCounts must be 8 bytes");
 
 export const BLOCK_SLOTS: u32 = 32;
-export const SLOT_BYTES: usize = 16;
-export const BLOCK_BYTES_MAX: usize = 512;
+const SLOT_BYTES: usize = 16;
+/** An odd number of cache lines, so that the tables of full blocks do not compete for the same CPU cache sets. */
+export const BLOCK_BYTES_MAX: usize = 576;
+
+/**
+ * Returns the size of a block with this many slots. It grows by four slots at a time, because the blocks of a database
+ * grow together, and leave a slab behind in each size class that they pass.
+ */
+export function blockBytes(slotCount: u32): usize {
+  const capacity = slotCount <= 4 ? slotCount : (slotCount + 3) & ~3;
+  return capacity == BLOCK_SLOTS ? BLOCK_BYTES_MAX : <usize>capacity * SLOT_BYTES;
+}
 
 const emptyTable: usize = memory.data(8, 8);
 const emptyCounts: usize = memory.data(8, 8);
@@ -73,8 +83,11 @@ export class SlotBlock {
   @inline countsAt(rank: u32): SlotCounts {
     return changetype<SlotCounts>(this.ptr + ((<usize>(popcnt(this.stored) + rank)) << 3));
   }
+  /** Every command calls this, so one shift serves both to test the slot's bit and to count the bits up to it. */
   @inline table(slot: u32): SlotTable {
-    return this.has(slot) ? this.tableAt(this.rankOf(slot)) : changetype<SlotTable>(emptyTable);
+    const upToSlot = (<i32>this.stored) << (~slot & 31);
+    if (upToSlot >= 0) return changetype<SlotTable>(emptyTable);
+    return changetype<SlotTable>(this.ptr - 8 + ((<usize>popcnt(upToSlot)) << 3));
   }
   @inline counts(slot: u32): SlotCounts {
     return this.has(slot) ? this.countsAt(this.rankOf(slot)) : changetype<SlotCounts>(emptyCounts);
@@ -97,12 +110,20 @@ export class SlotBlock {
 
   /** Changes which slots are stored; new ones are empty. The caller must make `ptr` fit them, and call `putBack`. */
   takeOut(stored: u32): void {
-    const countsOffset = (<usize>popcnt(stored)) << 3;
+    const before = this.stored;
+    const sourceCounts = (<usize>popcnt(before)) << 3;
+    const targetCounts = (<usize>popcnt(stored)) << 3;
+    let source = this.ptr;
     let target = takenOut;
-    for (let bits = stored; bits != 0; bits &= bits - 1) {
-      store<u64>(target, load<u64>(changetype<usize>(this.table(ctz(bits)))));
-      store<u64>(target + countsOffset, load<u64>(changetype<usize>(this.counts(ctz(bits)))));
-      target += 8;
+    for (let bits = before | stored; bits != 0; bits &= bits - 1) {
+      const bit = bits & -bits;
+      const isKnown = (before & bit) != 0;
+      if ((stored & bit) != 0) {
+        store<u64>(target, load<u64>(isKnown ? source : emptyTable));
+        store<u64>(target + targetCounts, load<u64>(isKnown ? source + sourceCounts : emptyCounts));
+        target += 8;
+      }
+      if (isKnown) source += 8;
     }
     this.stored = stored;
   }
@@ -111,6 +132,7 @@ export class SlotBlock {
   putBack(): void {
     const count = popcnt(this.stored);
     memory.copy(this.ptr, takenOut, <usize>count * SLOT_BYTES);
+    if (firstMove == 0 && !ExpiryWalks.isAnyRunning) return;
     for (let rank: u32 = 0; rank < count; rank++) {
       const table = this.tableAt(rank);
       if (table.isMoving) table.move.table = changetype<usize>(table);

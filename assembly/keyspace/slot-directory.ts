@@ -14,9 +14,9 @@ import { ExpiryWalks } from "./expiry-walk";
 import {
   BLOCK_BYTES_MAX,
   BLOCK_SLOTS,
+  blockBytes,
   emptyFacts,
   FACTS_BYTES,
-  SLOT_BYTES,
   SlotBlock,
   SlotCounts,
   SlotFacts,
@@ -42,8 +42,8 @@ export class SlotDirectory {
 
   /** Returns the most memory that `allocateSlot` and `allocateFacts` need for this many slots of one database. */
   @inline static bytesFor(slotCount: u32): usize {
-    const blockBytes = <usize>min(slotCount, BLOCK_COUNT) * BLOCK_BYTES_MAX;
-    return DIRECTORY_BYTES + blockBytes + <usize>min(slotCount, SLOTS_END) * FACTS_BYTES;
+    const allBlocks = <usize>min(slotCount, BLOCK_COUNT) * BLOCK_BYTES_MAX;
+    return DIRECTORY_BYTES + allBlocks + <usize>min(slotCount, SLOTS_END) * FACTS_BYTES;
   }
 
   initDirectory(): void {
@@ -65,7 +65,7 @@ export class SlotDirectory {
     return this.blockOf(slot).counts(slot);
   }
   /** Facts that are all 0 may be shared, and must not be written. `allocateFacts` returns the slot's own. */
-  factsOf(slot: u32): SlotFacts {
+  @inline factsOf(slot: u32): SlotFacts {
     return changetype<SlotFacts>(this.countsOf(slot).factsPtr);
   }
 
@@ -149,7 +149,7 @@ export class SlotDirectory {
   }
 
   /** Returns the facts of a stored slot for writing. The caller must have checked that `bytesFor` bytes are available. */
-  allocateFacts(slot: u32): SlotFacts {
+  @inline allocateFacts(slot: u32): SlotFacts {
     const counts = this.countsOf(slot);
     if (counts.factsPtr == emptyFacts) counts.factsPtr = this.allocateZeroed(FACTS_BYTES);
     return changetype<SlotFacts>(counts.factsPtr);
@@ -219,9 +219,7 @@ export class SlotDirectory {
 
   /** Gives the block room for `count` slots, without keeping its content. */
   private resizeBlock(block: SlotBlock, count: u32): void {
-    // Blocks grow together, and would leave a half-empty slab behind in every size class if they used all of them.
-    const capacity = count <= 4 ? count : (count + 3) & ~3;
-    const bytes = <usize>capacity * SLOT_BYTES;
+    const bytes = blockBytes(count);
     const old = block.ptr;
     if (old != 0) {
       const oldBytes = usableSize(old);

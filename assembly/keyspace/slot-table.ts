@@ -183,7 +183,7 @@ export class TableMove {
 }
 
 /** The first move in progress, or 0. */
-let firstMove: usize = 0;
+export let firstMove: usize = 0;
 
 /** Size in bytes of the largest table so far. A write may need this and more to resize it. */
 export let largestTable: usize = 0;
