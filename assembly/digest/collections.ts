@@ -2,12 +2,14 @@
  * Digests lists, sets, sorted sets and hashes. Each function continues at the cursor, and returns whether it has
  * finished.
  */
+
 import { Encoding } from "../abi";
 import { SaveCursor } from "../rdb/save-cursor";
 import { FieldRecord } from "../structures/hash/record";
 import { dictOf } from "../structures/hash/value";
 import { IntSet } from "../structures/intset";
 import { completeListpack, QuickNode } from "../structures/list/node";
+import { viewList } from "../structures/list/packed";
 import { Quicklist } from "../structures/list/quicklist";
 import { lpFirst, lpNext } from "../structures/listpack";
 import { encodedSize, LpElement, lpGet } from "../structures/listpack-element";
@@ -20,7 +22,7 @@ import { hashInteger } from "./bytes";
 import { combine, Digest, hashBytes, hashDouble, hashElement } from "./hash";
 
 export function digestList(cursor: SaveCursor): bool {
-  if (cursor.step++ == 0) cursor.node = Quicklist.at(cursor.ptr).head;
+  if (cursor.step++ == 0) cursor.node = Quicklist.at(viewList(cursor.encoding, cursor.ptr)).head;
   while (cursor.node != 0) {
     const node = QuickNode.at(cursor.node);
     cursor.node = node.next;

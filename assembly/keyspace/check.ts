@@ -8,6 +8,7 @@ import { beginHashes, checkHash, checkNames } from "../structures/hash/check";
 import { NEVER } from "../structures/hash/expiring-fields";
 import { hashNextExpiry } from "../structures/hash/value";
 import { checkDocument } from "../structures/json/document";
+import { viewList } from "../structures/list/packed";
 import { checkQuicklist } from "../structures/list/quicklist";
 import { checkSeries } from "../structures/series/check";
 import { checkSet } from "../structures/set-value";
@@ -52,7 +53,7 @@ function checkValue(database: Database, slot: u32, e: usize): bool {
   if (valueCount(type, encoding, ptr) == 0) return false;
   switch (type) {
     case ValueType.List:
-      return checkQuicklist(ptr);
+      return checkQuicklist(viewList(encoding, ptr));
     case ValueType.Set:
       return checkSet(encoding, ptr);
     case ValueType.SortedSet:

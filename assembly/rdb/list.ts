@@ -1,8 +1,10 @@
 /** List values in RDB files and in digests. Formats: Redis 7.0 rdb.c; digest: debug.c. */
+
 import { Encoding } from "../abi";
 import { canAllocate, free } from "../base/memory";
 import { mix } from "../snapshot/digest-sum";
 import { completeListpack, QuickNode } from "../structures/list/node";
+import { packList, viewList } from "../structures/list/packed";
 import { appendWhole, newQuicklist, pushTail, Quicklist } from "../structures/list/quicklist";
 import { lpBytes, lpCount, lpFirst, lpNext, lpValid } from "../structures/listpack";
 import { LpElement, lpRead } from "../structures/listpack-element";
@@ -28,7 +30,7 @@ export function listRdbType(_encoding: u32, _ptr: usize): u32 {
 export function saveList(cursor: SaveCursor): bool {
   if (cursor.step == 0) {
     cursor.step = 1;
-    const head = Quicklist.at(cursor.ptr).head;
+    const head = Quicklist.at(viewList(cursor.encoding, cursor.ptr)).head;
     let nodes: u32 = 0;
     for (let at = head; at != 0; at = QuickNode.at(at).next) nodes++;
     RdbWriter.length(nodes);
@@ -117,9 +119,18 @@ function takeZiplist(): bool {
   return true;
 }
 
+/** Packs a list that was read completely, if it is short. */
+export function finishList(): void {
+  const lp = packList(Loading.ptr);
+  if (lp == 0) return;
+  Loading.ptr = lp;
+  Loading.encoding = Encoding.Listpack;
+}
+
 /** Mixes the elements into the digest at `sum`. */
-export function digestList(sum: usize, _encoding: u32, ptr: usize): void {
-  for (let at = Quicklist.at(ptr).head; at != 0; at = QuickNode.at(at).next) {
+export function digestList(sum: usize, encoding: u32, ptr: usize): void {
+  const head = Quicklist.at(viewList(encoding, ptr)).head;
+  for (let at = head; at != 0; at = QuickNode.at(at).next) {
     const node = QuickNode.at(at);
     if (node.plain) {
       mix(sum, node.listpack, node.bytes);

@@ -12,6 +12,7 @@ import { Entry, INLINE_MAX, newEntry, newPointerEntry, RAW_HEADER } from "../key
 import { freshClock, lfuPolicy } from "../keyspace/keyspace";
 import { parsedInt64, parseInt64 } from "../protocol/number";
 import { nameSeries } from "../structures/series/series";
+import { finishList } from "./list";
 import { LoadChecksum } from "./load-checksum";
 import { dropLoading } from "./read-value";
 import { Loading } from "./read-value-state";
@@ -29,6 +30,7 @@ export function loadedEntry(key: usize, keyLength: u32, expireAt: i64, clock: u3
     RdbReader.status = LoadStatus.OutOfMemory;
     return 0;
   }
+  if (Loading.type == <u32>ValueType.List) finishList();
   const ptr = Loading.ptr;
   Loading.ptr = 0;
   return newPointerEntry(key, keyLength, Loading.type, Loading.encoding, ptr, expireAt, clock);

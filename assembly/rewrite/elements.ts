@@ -2,6 +2,7 @@
  * Writes lists, sets, sorted sets and hashes as the commands that create them (rewriteListObject and so on in Redis's
  * aof.c). Each function continues at the cursor and returns whether the value is written completely.
  */
+
 import { Encoding } from "../abi";
 import { canBorrow, free } from "../base/memory";
 import { SaveCursor, StepLimits } from "../rdb/save-cursor";
@@ -11,6 +12,7 @@ import { plainBytesMax, plainListpack } from "../structures/hash/small-hash";
 import { dictOf, hashNextExpiry } from "../structures/hash/value";
 import { IntSet } from "../structures/intset";
 import { completeListpack, QuickNode } from "../structures/list/node";
+import { viewList } from "../structures/list/packed";
 import { Quicklist } from "../structures/list/quicklist";
 import { lpFirst, lpNext } from "../structures/listpack";
 import { LpElement, lpRead } from "../structures/listpack-element";
@@ -25,7 +27,7 @@ import { addExpiry, endExpiries } from "./field-expiries";
 export function rewriteList(cursor: SaveCursor): bool {
   if (cursor.step == 0) {
     cursor.step = 1;
-    cursor.node = Quicklist.at(cursor.ptr).head;
+    cursor.node = Quicklist.at(viewList(cursor.encoding, cursor.ptr)).head;
   }
   let ends = false;
   while (cursor.node != 0 && !ends) {

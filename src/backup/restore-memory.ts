@@ -15,8 +15,17 @@ import { type Load, sum } from "./restore-load.ts";
 
 /** A key's share of a table of keys or of expiry times, and what Redis and Valkey add to each key. */
 const keyBytes = { least: 6, atoll: 16, other: 24 };
-/** Atoll allocates a bucket for each slot with keys, and a block for each 16 slots. */
-const tables = { bucketBytes: 64, bucketKeys: 10, blockBytes: 576, blockSlots: 16 };
+/**
+ * Atoll allocates a directory for each database, a record for each slot with keys, buckets for a slot with several keys,
+ * and facts for a slot with expiry times.
+ */
+const tables = {
+  directoryBytes: 5120,
+  slotBytes: 16,
+  bucketBytes: 64,
+  bucketKeys: 10,
+  factsBytes: 20,
+};
 /** The error of the estimate of values, and the buffers that a server needs for the restore itself. */
 const margin = { factor: 1.04, bytes: 512 * 1024 };
 /** Redis 8.8 needed 0.6 (small sets) to 2.1 times (large sorted sets) the estimate. */
@@ -176,15 +185,15 @@ function peakOf(load: Load, emptyBytes: number, fullBytes: number): number {
 }
 
 /** Returns what the tables of the slots need beyond the least for each key. With few keys, that is a large share. */
-function slotTableBytes({ databases }: Load): number {
-  let bytes = 0;
+function slotTableBytes({ databases, expiringKeys }: Load): number {
+  let bytes = databases.size * tables.directoryBytes;
+  let slots = 0;
   for (const counts of databases.values()) {
-    for (let first = 0; first < counts.length; first += tables.blockSlots) {
-      const used = counts.subarray(first, first + tables.blockSlots).filter((count) => count > 0);
-      if (used.length > 0) bytes += tables.blockBytes;
-      for (const count of used)
-        bytes += Math.ceil(count / tables.bucketKeys) * tables.bucketBytes - count * keyBytes.least;
+    for (const count of counts.filter((each) => each > 0)) {
+      const buckets = count === 1 ? 0 : Math.ceil(count / tables.bucketKeys);
+      bytes += tables.slotBytes + buckets * tables.bucketBytes - count * keyBytes.least;
+      slots++;
     }
   }
-  return bytes;
+  return bytes + Math.min(slots, expiringKeys) * tables.factsBytes;
 }

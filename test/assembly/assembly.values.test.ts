@@ -16,7 +16,8 @@ const samples: readonly (readonly [ValueType, Encoding, ...commands: string[]])[
   [ValueType.String, Encoding.Inline, "SET k text"],
   [ValueType.String, Encoding.InlineRaw, "SET k text", "APPEND k s"],
   [ValueType.String, Encoding.Raw, `SET k ${long}`],
-  [ValueType.List, Encoding.Quicklist, "RPUSH k a 1 b"],
+  [ValueType.List, Encoding.Listpack, "RPUSH k a 1 b"],
+  [ValueType.List, Encoding.Quicklist, `RPUSH k a 1 b ${long}`],
   [ValueType.Set, Encoding.IntSet, "SADD k 1 2"],
   [ValueType.Set, Encoding.Listpack, "SADD k 1 a b"],
   [ValueType.Set, Encoding.HashTable, `SADD k a ${long}`],
@@ -42,6 +43,7 @@ test("each type and each encoding has a sample", () => {
 
 for (const instance of await startEngines()) {
   const { engine } = instance;
+  engine.setSetting(Setting.ListMaxListpackSize, -2);
   engine.setSetting(Setting.SetMaxIntsetEntries, 512);
   engine.setSetting(Setting.HashMaxListpackEntries, 128);
   engine.setSetting(Setting.HashMaxListpackValue, 64);

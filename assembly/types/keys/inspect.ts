@@ -1,4 +1,5 @@
 /** Provides data about one key for DEBUG OBJECT, which runs in the host. Behaviour: Redis 7.0 debug.c. */
+
 import { Encoding, Inspect, Stat, ValueType } from "../../abi";
 import { WIDTH } from "../../base/bucket";
 import { writeText } from "../../base/bytes";
@@ -13,6 +14,7 @@ import { RdbWriter } from "../../rdb/writer";
 import { Dict, dictCount, SegmentCell } from "../../structures/dict/layout";
 import { dictOf } from "../../structures/hash/value";
 import { QuickNode } from "../../structures/list/node";
+import { viewList } from "../../structures/list/packed";
 import { Quicklist } from "../../structures/list/quicklist";
 import { BigSortedSet } from "../../structures/sorted-set/value";
 import { encodingName, idleSeconds, referenceCount } from "./object";
@@ -41,7 +43,8 @@ export function inspect(index: u32, serialize: i32, counts: i32): i32 {
   store<u32>(at, Entry.expires(e) ? 1 : 0, Inspect.Expires << 2);
   store<u32>(at, <u32>e, Inspect.Address << 2);
   store<u32>(at, serializedLength, Inspect.SerializedLength << 2);
-  if (Entry.type(e) == ValueType.List) inspectList(at, Entry.pointer(e));
+  if (Entry.type(e) == ValueType.List)
+    inspectList(at, viewList(Entry.encoding(e), Entry.pointer(e)));
   inspectTable(at, tableOf(e));
   const words = (<usize>Inspect.Size) << 2;
   output.length = words + writeText(at + words, encodingName(e));

@@ -39,6 +39,7 @@ export function encodingName(e: usize): string {
     case Encoding.Bloom:
       return "raw";
     case Encoding.Listpack:
+      if (Entry.type(e) == ValueType.List) return "quicklist";
       // A packed set follows the rules of the hash table of Redis 7.0, not those of the listpack of later versions.
       return Entry.type(e) == ValueType.Set ? "hashtable" : "listpack";
     case Encoding.Quicklist:

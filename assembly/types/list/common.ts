@@ -4,7 +4,7 @@ import { Encoding, Notify, ValueType } from "../../abi";
 import { canAllocate } from "../../base/memory";
 import { signalReady } from "../../keyspace/blocking";
 import { Database, find } from "../../keyspace/database";
-import { Entry, setPointer } from "../../keyspace/entry";
+import { setPointer } from "../../keyspace/entry";
 import { addEntry, deleteFound, willChange } from "../../keyspace/keyspace";
 import { notify } from "../../keyspace/notify";
 import { replyArray, replyOutOfMemory } from "../../protocol/reply";
@@ -21,14 +21,14 @@ import { newQuicklist, Quicklist } from "../../structures/list/quicklist";
 import { replyElements } from "../../structures/listpack-element";
 import { DirtyCount } from "../dirty";
 import { isReplyRefused } from "../refused-reply";
+import { forgetList, openList } from "./opened";
 
 /** Adds an empty list under a key that was just looked up and not found. Returns the quicklist. */
 export function addList(database: Database, keySlot: u32, key: usize, length: u32): usize {
   const e = addEntry(database, keySlot, key, length, ValueType.List, Encoding.Quicklist, -1, 0);
-  const list = newQuicklist();
-  setPointer(e, Encoding.Quicklist, list);
+  setPointer(e, Encoding.Quicklist, newQuicklist());
   signalReady(database.index, ValueType.List, key, length);
-  return list;
+  return openList(e);
 }
 
 /** Sends the notification that elements were popped from the list. Deletes the key if the list is empty. */
@@ -48,7 +48,9 @@ export function notifyPopped(
 /** Deletes a key whose list is empty, or whose elements are all to be removed. */
 export function deleteEmptyList(database: Database, keySlot: u32, key: usize, length: u32): void {
   notify(Notify.Generic, "del", database.index, key, length);
-  deleteFound(database, keySlot, find(database, keySlot, key, length));
+  const e = find(database, keySlot, key, length);
+  forgetList(e);
+  deleteFound(database, keySlot, e);
 }
 
 /** Pops up to `wanted` elements and replies them as an array. Returns their number, or 0 if the reply is refused. */
@@ -61,7 +63,7 @@ export function popSome(
   tail: bool,
   wanted: i64,
 ): u32 {
-  const list = Entry.pointer(e);
+  const list = openList(e);
   const count = Quicklist.at(list).count;
   const taken: u32 = wanted > <i64>count ? count : <u32>wanted;
   willChange(database, keySlot, e);

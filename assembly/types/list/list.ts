@@ -3,7 +3,6 @@
 import { Notify, ValueType } from "../../abi";
 import { Arg, argc, slot } from "../../base/frame";
 import { Command } from "../../command-ids";
-import { Entry } from "../../keyspace/entry";
 import { Journal } from "../../keyspace/journal";
 import {
   currentDatabase,
@@ -43,9 +42,15 @@ import {
   replyRange,
 } from "./common";
 import { blockingMove, blockingPop, blockingPopMany, move, popMany } from "./moves";
+import { closeLists, openList, readList } from "./opened";
 import { insert, position, remove } from "./search";
 
 export function runList(id: u32): void {
+  runCommand(id);
+  closeLists();
+}
+
+function runCommand(id: u32): void {
   switch (id) {
     case Command.LPush:
       return push(false, false);
@@ -103,7 +108,7 @@ function push(tail: bool, onlyExisting: bool): void {
   if (e != 0) {
     if (rejectType(e, ValueType.List)) return;
     willChange(database, slot, e);
-    list = Entry.pointer(e);
+    list = openList(e);
   } else {
     if (onlyExisting) {
       replyInt(0);
@@ -153,7 +158,7 @@ function pop(tail: bool): void {
     if (popSome(database, slot, key, keyLength, e, tail, wanted) == 0) return;
   } else {
     willChange(database, slot, e);
-    const list = Entry.pointer(e);
+    const list = openList(e);
     seekEnd(list, tail);
     replyHere();
     if (isReplyRefused()) return;
@@ -168,7 +173,7 @@ function length(): void {
   const e = lookupRead(currentDatabase(), slot, Arg.ptr(1), Arg.length(1));
   if (e == 0) replyInt(0);
   else if (rejectType(e, ValueType.List)) return;
-  else replyInt(Quicklist.at(Entry.pointer(e)).count);
+  else replyInt(Quicklist.at(readList(e)).count);
 }
 
 /** Finds the element at an index, which counts from the end when negative. Returns false when there is none. */
@@ -188,7 +193,7 @@ function index(): void {
   }
   if (rejectType(e, ValueType.List)) return;
   if (!ParseArg.integer(2)) return;
-  if (seekSigned(Entry.pointer(e), parsedInt64())) replyHere();
+  if (seekSigned(readList(e), parsedInt64())) replyHere();
   else replyNull();
 }
 
@@ -220,7 +225,7 @@ function range(): void {
     return;
   }
   if (rejectType(e, ValueType.List)) return;
-  const list = Entry.pointer(e);
+  const list = readList(e);
   if (!clampRange(Quicklist.at(list).count)) replyArray(0);
   else replyRange(list, <u32>firstIndex, <u32>(lastIndex - firstIndex + 1), false);
 }
@@ -234,7 +239,7 @@ function setAt(): void {
   }
   if (rejectType(e, ValueType.List)) return;
   if (!ParseArg.integer(2)) return;
-  const list = Entry.pointer(e);
+  const list = openList(e);
   if (!seekSigned(list, parsedInt64())) {
     replyError("ERR index out of range");
     return;
@@ -259,7 +264,7 @@ function trim(): void {
     return;
   }
   if (rejectType(e, ValueType.List)) return;
-  const list = Entry.pointer(e);
+  const list = openList(e);
   const count = Quicklist.at(list).count;
   willChange(database, slot, e);
   const some = clampRange(count);

@@ -12,7 +12,6 @@ import {
   runsAgain,
 } from "../../keyspace/blocking";
 import { Database } from "../../keyspace/database";
-import { Entry } from "../../keyspace/entry";
 import { Journal } from "../../keyspace/journal";
 import {
   currentDatabase,
@@ -38,6 +37,7 @@ import { LpElement } from "../../structures/listpack-element";
 import { DirtyCount } from "../dirty";
 import { isReplyRefused } from "../refused-reply";
 import { addList, notifyPopped, popSome } from "./common";
+import { openList } from "./opened";
 
 const integerText: usize = memory.data(32, 16);
 if (INT64_TEXT_MAX > 32) ERROR("no space for an integer");
@@ -82,7 +82,7 @@ function moveElement(database: Database, e: usize, fromTail: bool, toTail: bool)
   const targetSlot = slotOf(key, length);
   const target = lookupWrite(database, targetSlot, key, length);
   if (rejectType(target, ValueType.List)) return false;
-  const list = Entry.pointer(e);
+  const list = openList(e);
   seekEnd(list, fromTail);
   readHere();
   if (LpElement.isInteger) {
@@ -106,7 +106,7 @@ function moveElement(database: Database, e: usize, fromTail: bool, toTail: bool)
   let targetList: usize = 0;
   if (target != 0) {
     willChange(database, targetSlot, target);
-    targetList = Entry.pointer(target);
+    targetList = openList(target);
   } else targetList = addList(database, targetSlot, key, length);
   if (target != e) willChange(database, slot, e);
   if (copy != 0) deleteHere(list);
@@ -177,7 +177,7 @@ export function blockingPop(tail: bool): void {
     if (e == 0) continue;
     if (rejectType(e, ValueType.List)) return;
     willChange(database, keySlot, e);
-    const list = Entry.pointer(e);
+    const list = openList(e);
     replyArray(2);
     replyBulk(key, length);
     seekEnd(list, tail);

@@ -1,8 +1,8 @@
 /** List commands that search for an element. Behaviour: Redis 7.0 t_list.c. */
+
 import { Notify, ValueType } from "../../abi";
 import { Arg, argc, closeReplyGap, openReplyGap, slot } from "../../base/frame";
 import { refusesSince } from "../../base/reported-version";
-import { Entry } from "../../keyspace/entry";
 import { Journal } from "../../keyspace/journal";
 import {
   currentDatabase,
@@ -32,6 +32,7 @@ import {
 import { Quicklist } from "../../structures/list/quicklist";
 import { DirtyCount } from "../dirty";
 import { deleteEmptyList, ensureElementMemory } from "./common";
+import { openList, readList } from "./opened";
 
 /** LINSERT key BEFORE|AFTER pivot element */
 export function insert(): void {
@@ -47,7 +48,7 @@ export function insert(): void {
     return;
   }
   if (rejectType(e, ValueType.List)) return;
-  const list = Entry.pointer(e);
+  const list = openList(e);
   seekEnd(list, false);
   while (!equalsHere(Arg.ptr(3), Arg.length(3))) {
     if (step(false)) continue;
@@ -86,7 +87,7 @@ export function remove(): void {
     return;
   }
   if (rejectType(e, ValueType.List)) return;
-  const list = Entry.pointer(e);
+  const list = openList(e);
   const backwards = wanted < 0;
   seekEnd(list, backwards);
   while (!equalsHere(Arg.ptr(3), Arg.length(3))) {
@@ -154,7 +155,7 @@ export function position(): void {
     return;
   }
   if (rejectType(e, ValueType.List)) return;
-  const list = Entry.pointer(e);
+  const list = readList(e);
   if (most < 0) {
     if (replyPositions(list, 1) == 0) replyNull();
     return;

@@ -1,4 +1,5 @@
 /** Access to data types for SORT: their elements, hash fields, and the list for STORE. */
+
 import { Encoding, ValueType } from "../../abi";
 import { journalOn } from "../../base/frame";
 import { canAllocate, free } from "../../base/memory";
@@ -13,6 +14,7 @@ import { StringView } from "../../keyspace/string-value";
 import { writeInt64 } from "../../protocol/number";
 import { Redis } from "../../settings";
 import { CurrentHash, HashText } from "../../structures/hash/fields";
+import { packList, viewList } from "../../structures/list/packed";
 import { readHere, seek, step } from "../../structures/list/place";
 import { newQuicklist, pushTail, quicklistWithFill } from "../../structures/list/quicklist";
 import { listCount, listFreeSome } from "../../structures/list/value";
@@ -42,7 +44,7 @@ export function collect(e: usize, first: u32, count: u32, backwards: bool): void
   const ptr = Entry.pointer(e);
   switch (Entry.type(e)) {
     case ValueType.List:
-      return collectList(ptr, first, count, backwards);
+      return collectList(viewList(encoding, ptr), first, count, backwards);
     case ValueType.Set:
       return collectSet(encoding, ptr, count);
     case ValueType.SortedSet:
@@ -57,7 +59,7 @@ export function collect(e: usize, first: u32, count: u32, backwards: bool): void
 }
 
 function collectList(ptr: usize, first: u32, count: u32, backwards: bool): void {
-  seek(ptr, backwards ? listCount(0, ptr) - 1 - first : first);
+  seek(ptr, backwards ? listCount(Encoding.Quicklist, ptr) - 1 - first : first);
   for (let left = count; left > 0; left--) {
     readHere();
     if (LpElement.isInteger) Rows.add(integerText, <u32>writeInt64(integerText, LpElement.value));
@@ -144,6 +146,8 @@ export class StoredList {
     if (e == 0) signalReady(database.index, type, key, length);
     if (e == 0) e = addEntry(database, slot, key, length, type, encoding, -1, 0);
     else e = rebuildFound(database, slot, e, type, encoding, -1, 0, 0);
-    setPointer(e, encoding, StoredList.list);
+    const lp = packList(StoredList.list);
+    if (lp != 0) setPointer(e, Encoding.Listpack, lp);
+    else setPointer(e, encoding, StoredList.list);
   }
 }

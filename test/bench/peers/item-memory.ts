@@ -11,6 +11,8 @@ export interface ItemKind {
   readonly name: string;
   /** Returns the command that adds one item. `below` returns random numbers. */
   readonly command: (index: number, below: (limit: number) => number) => string[];
+  /** Each database gets this many items. Otherwise all are in one. */
+  readonly perDatabase?: number;
 }
 
 export interface ItemRow {
@@ -53,6 +55,14 @@ function smallValues(
   };
 }
 
+function smallDatabases(size: number): ItemKind {
+  return {
+    name: `short key in a database of ${size}`,
+    command: (index) => ["SET", `key:${index % size}`, "value"],
+    perDatabase: size,
+  };
+}
+
 export const ITEM_KINDS: readonly ItemKind[] = [
   { name: "string, 16 + 16 bytes", command: setCommand },
   { name: "the same with expiry", command: (index) => [...setCommand(index), "EX", "86400"] },
@@ -77,6 +87,7 @@ export const ITEM_KINDS: readonly ItemKind[] = [
   },
   smallValues("word in a set of 5", 5, (key, word) => ["SADD", key, word]),
   smallValues("word in a set of 30", 30, (key, word) => ["SADD", key, word]),
+  smallValues("word in a list of 3", 3, (key, word) => ["RPUSH", key, word]),
   smallValues("word in a list of 30", 30, (key, word) => ["RPUSH", key, word]),
   smallValues("word in a sorted set of 30", 30, (key, word, index) => [
     "ZADD",
@@ -88,6 +99,7 @@ export const ITEM_KINDS: readonly ItemKind[] = [
     name: "expiring field of a large hash",
     command: (index) => ["HSETEX", "sessions", "EX", "86400", "FIELDS", "1", `id:${index}`, "1"],
   },
+  ...[1000, 10_000, 30_000].map(smallDatabases),
 ];
 
 /** Returns a row for each kind of item. `start` must start a new, empty server at each call. */
@@ -124,6 +136,9 @@ async function addItems(server: BenchServer, kind: ItemKind, count: number): Pro
   for (let from = 0; from < count; from += BATCH) {
     let batch = "";
     for (let index = from; index < Math.min(from + BATCH, count); index++) {
+      if (kind.perDatabase !== undefined && index % kind.perDatabase === 0) {
+        batch += `SELECT ${index / kind.perDatabase}\r\n`;
+      }
       const words = kind.command(index, below);
       batch += `*${words.length}\r\n`;
       for (const word of words) batch += `$${word.length}\r\n${word}\r\n`;

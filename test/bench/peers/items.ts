@@ -13,12 +13,19 @@ export async function measureItems(choice: Choice & Size, programs: Programs): P
   const rows = [["item", ...FIGURES_HEADER]];
   for (const kind of ITEM_KINDS.filter(({ name }) => choice.only.test(name))) {
     progress(kind.name);
+    const databases = Math.ceil(choice.keys / (kind.perDatabase ?? choice.keys));
+    const directives = ["--databases", String(Math.max(databases, 16))];
     const resident = {} as Each<number>;
     const own = {} as Each<number>;
     for (const name of CONTENDERS) {
       const [row] = await besideRelease(programs, 1, async (each, note) => {
         const start = () =>
-          BenchServer.start({ name, command: commandOf(name, each), mode: "standalone" });
+          BenchServer.start({
+            name,
+            command: commandOf(name, each),
+            mode: "standalone",
+            directives,
+          });
         const [found] = await itemRows(start, choice.keys, [kind]);
         if (name === "atoll") note(`${kind.name}: own bytes`, found.ownBytes, FLOORS.storedBytes);
         return found;
