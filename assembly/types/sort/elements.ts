@@ -120,11 +120,11 @@ export class StoredList {
     StoredList.bytes += length;
   }
 
-  /** Journals the list for the key at argument `keyAt`, after `ResultJournal.reserve`. */
-  static journal(keyAt: u32): void {
+  /** Journals the stored list of the entry, whose key is argument `keyAt`, after `ResultJournal.reserve`. */
+  static journal(e: usize, keyAt: u32): void {
     if (!journalOn) return;
     ResultJournal.deletion(keyAt);
-    seek(StoredList.list, 0);
+    seek(viewList(Entry.encoding(e), Entry.pointer(e)), 0);
     for (let i: u32 = 0; i == 0 || step(false); i++) {
       ResultJournal.beforeElement("RPUSH", keyAt, i, StoredList.count, 1);
       readHere();
@@ -137,8 +137,8 @@ export class StoredList {
     while (listFreeSome(Encoding.Quicklist, StoredList.list, 1024) == 1024) {}
   }
 
-  /** Stores the list under the key and replaces an existing value. */
-  static put(database: Database, slot: u32, key: usize, length: u32): void {
+  /** Stores the list under the key and replaces an existing value. Returns the entry, which then owns the list. */
+  static put(database: Database, slot: u32, key: usize, length: u32): usize {
     const type = ValueType.List;
     const encoding = Encoding.Quicklist;
     let e = lookupWrite(database, slot, key, length);
@@ -149,5 +149,6 @@ export class StoredList {
     const lp = packList(StoredList.list);
     if (lp != 0) setPointer(e, Encoding.Listpack, lp);
     else setPointer(e, encoding, StoredList.list);
+    return e;
   }
 }

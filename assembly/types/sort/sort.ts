@@ -200,8 +200,8 @@ function storeResult(first: u32, end: u32): void {
     return;
   }
   const count = StoredList.count;
-  StoredList.put(database, keySlot, key, length);
-  if (journalsResult()) StoredList.journal(Options.store);
+  const e = StoredList.put(database, keySlot, key, length);
+  if (journalsResult()) StoredList.journal(e, Options.store);
   else Journal.verbatim(database.index);
   notify(Notify.List, "sortstore", database.index, key, length);
   DirtyCount.add(count);
