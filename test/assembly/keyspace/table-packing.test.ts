@@ -53,7 +53,7 @@ test("databases can be swapped and flushed in the middle of a pass", async () =>
     ["SWAPDB", "0", "1"],
     ["FLUSHALL", "ASYNC"],
   ]) {
-    expect(engine.resizeTables(600)).toBe(true);
+    expect(engine.resizeTables(30)).toBe(true);
     expect(session.call(...command)).toBe("OK");
   }
   while (engine.resizeTables(64)) engine.lazyFree(100);
