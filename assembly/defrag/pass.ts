@@ -50,6 +50,7 @@ export function continuePass(work: u32): bool {
 
 function defragDatabase(database: Database): bool {
   for (; slot < SLOT_COUNT; slot = database.nextAllocated(slot + 1)) {
+    database.relocateSlot(slot);
     const table = database.table(slot);
     if (table.hasOneRow) table.buckets = relocate(table.buckets);
     while (bucketIndex < table.walkCount) {

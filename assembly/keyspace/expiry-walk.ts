@@ -68,9 +68,15 @@ export class ExpiryWalks {
   }
 
   /** Notes the new address of the table that belongs to these facts. */
-  @inline static follow(facts: usize, table: usize): void {
+  @inline static followTable(facts: usize, table: usize): void {
     if (ExpiryWalks.keys.facts == facts) ExpiryWalks.keys.table = table;
     if (ExpiryWalks.fields.facts == facts) ExpiryWalks.fields.table = table;
+  }
+
+  /** Notes the new address of a slot's facts. */
+  static followFacts(before: usize, after: usize): void {
+    if (ExpiryWalks.keys.facts == before) ExpiryWalks.keys.facts = after;
+    if (ExpiryWalks.fields.facts == before) ExpiryWalks.fields.facts = after;
   }
 
   /** Ends the walks in the slot whose facts are about to be freed. */

@@ -7,10 +7,11 @@
  * Slots that are not stored share one empty table and its counts, which must never be written.
  */
 import { Interest } from "../abi";
+import { relocate } from "../base/sparse-slabs";
 import { ExpiryWalks } from "./expiry-walk";
 import { firstMove, SlotTable } from "./slot-table";
 
-/** 20 bytes. Only slots that have had expiry times or watched keys have their own. It never moves. */
+/** 20 bytes. Only slots that have had expiry times or watched keys have their own. */
 @unmanaged
 export class SlotFacts {
   /** Lower bound of the expiry times of the slot's entries, in milliseconds. */
@@ -128,15 +129,32 @@ export class SlotBlock {
     this.stored = stored;
   }
 
-  /** Writes the content to `ptr`, and updates everything that keeps the address of a table. */
+  /** Writes the content to `ptr`. */
   putBack(): void {
-    const count = popcnt(this.stored);
-    memory.copy(this.ptr, takenOut, <usize>count * SLOT_BYTES);
+    memory.copy(this.ptr, takenOut, <usize>popcnt(this.stored) * SLOT_BYTES);
+    this.followTables();
+  }
+
+  /** For defragmentation: moves the block and the facts of the slot if they lie where memory is being cleared. */
+  relocateSlot(slot: u32): void {
+    const before = this.ptr;
+    this.ptr = relocate(before);
+    if (this.ptr != before) this.followTables();
+    const counts = this.counts(slot);
+    const factsPtr = counts.factsPtr;
+    if (factsPtr == emptyFacts) return;
+    counts.factsPtr = relocate(factsPtr);
+    ExpiryWalks.followFacts(factsPtr, counts.factsPtr);
+  }
+
+  /** Updates everything that keeps the address of one of the tables. */
+  private followTables(): void {
     if (firstMove == 0 && !ExpiryWalks.isAnyRunning) return;
+    const count = popcnt(this.stored);
     for (let rank: u32 = 0; rank < count; rank++) {
       const table = this.tableAt(rank);
       if (table.isMoving) table.move.table = changetype<usize>(table);
-      ExpiryWalks.follow(this.countsAt(rank).factsPtr, changetype<usize>(table));
+      ExpiryWalks.followTable(this.countsAt(rank).factsPtr, changetype<usize>(table));
     }
   }
 }

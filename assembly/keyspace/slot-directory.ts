@@ -5,7 +5,8 @@
  *   +0 512 x `SlotBlock`   +4096 128 x u32 keys per group of 128 slots   +4608 512 bits: blocks to examine
  *
  * All databases without blocks share `emptyDirectory`. Code that stores anything for a slot without keys must call
- * `allocateSlot` first. That moves the tables and counts of other slots, and so does `releaseBlocks`.
+ * `allocateSlot` first. That moves the tables and counts of other slots, as do `releaseBlocks` and
+ * defragmentation.
  */
 import { Stat } from "../abi";
 import { alloc, free, hasFreeMemory, roundedSize, usableSize } from "../base/memory";
@@ -168,6 +169,11 @@ export class SlotDirectory {
     ExpiryWalks.stopFor(counts.factsPtr);
     this.freeCounted(counts.factsPtr);
     counts.factsPtr = emptyFacts;
+  }
+
+  relocateSlot(slot: u32): void {
+    const block = this.blockOf(slot);
+    if (block.has(slot)) block.relocateSlot(slot);
   }
 
   /** Lists the block of a stored slot for `releaseBlocks` if the slot has no keys. Returns whether it has none. */

@@ -85,6 +85,9 @@ test.each(Object.keys(shapes))("many small values are packed: %s", (name) =>
   expectPacked((id) => shapes[name](`{t}${id}`, id)),
 );
 
+test("the blocks and facts of many slots are packed", () =>
+  expectPacked((id) => [`SET key${id} value EX 999`]));
+
 test.each(collections)("one large value is packed in steps: %s", (name) =>
   expectPacked((id) => shapes[name]("key", id)),
 );
