@@ -34,6 +34,7 @@ export const hostCalls: readonly HostCall[] = [
     engine.holds.list(nowMs, engine.holds.count(nowMs));
     engine.holds.freed("early");
     engine.expiry.hold(prng.chance(0.3) ? nowMs : 0);
+    engine.expiry.setFirm(false);
     engine.expiry.countHeld();
     engine.expiry.takeLatestGiven();
     // Only one call is made, because the journal must stay for the replica's engine.
@@ -139,7 +140,7 @@ export const hostCalls: readonly HostCall[] = [
     engine.averageTtl(database);
     engine.counters.stat(Stat.Commands);
     engine.counters.errorCounts();
-    if (prng.chance(0.1)) engine.counters.resetErrorCounts();
+    if (prng.chance(0.4)) engine.counters.resetErrorCounts();
     if (prng.chance(0.1)) engine.setCommands(commandRows);
   },
   ({ engine, prng }) => {
