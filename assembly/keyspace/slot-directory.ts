@@ -149,7 +149,7 @@ export class SlotDirectory {
     this.rebuildBlock(block, block.stored | bitOf(slot));
   }
 
-  /** Returns the facts of a stored slot for writing. The caller must have checked that `bytesFor` bytes are available. */
+  /** Returns the facts of a stored slot for writing. The memory for them is part of `bytesFor`. */
   @inline allocateFacts(slot: u32): SlotFacts {
     const counts = this.countsOf(slot);
     if (counts.factsPtr == emptyFacts) counts.factsPtr = this.allocateZeroed(FACTS_BYTES);

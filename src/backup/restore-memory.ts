@@ -16,8 +16,8 @@ import { type Load, sum } from "./restore-load.ts";
 /** A key's share of a table of keys or of expiry times, and what Redis and Valkey add to each key. */
 const keyBytes = { least: 6, atoll: 16, other: 24 };
 /**
- * Atoll allocates a directory for each database, a record for each slot with keys, buckets for a slot with several keys,
- * and facts for a slot with expiry times.
+ * Atoll allocates a directory for each database, a record for each slot with keys, buckets for a slot with several
+ * keys, and facts for a slot with expiry times.
  */
 const tables = {
   directoryBytes: 5120,

@@ -28,9 +28,9 @@ for (const instance of await startEngines(100)) {
   describe(name, () => {
     // The limits are the growth of `used_memory` in Redis 8.8 for the same commands.
     for (const [databases, keys, redisBytes] of [
-      [100, 1000, 55],
-      [1, 10_000, 65],
-      [1, 30_000, 60],
+      [100, 1000, 54],
+      [1, 10_000, 57],
+      [1, 30_000, 54],
     ] as const) {
       test(`${databases} x ${keys} short keys take less than ${redisBytes} bytes each`, () => {
         session.call("FLUSHALL");

@@ -18,14 +18,14 @@ for (const instance of await startEngines()) {
   };
 
   describe(instance.name, () => {
-    test("a list of three words takes less than the 85 bytes of Redis 8.8", () => {
-      const count = 20_000;
+    test("a list of three words takes less than the 79 bytes of Redis 8.8", () => {
+      const count = 100_000;
       const before = instance.engine.usedMemory;
       batch(
         session,
         Array.from({ length: count }, (_, index) => ["RPUSH", `key:${index}`, ...words]),
       );
-      expect((instance.engine.usedMemory - before) / count).toBeLessThan(85);
+      expect((instance.engine.usedMemory - before) / count).toBeLessThan(79);
     });
 
     for (const commands of [
