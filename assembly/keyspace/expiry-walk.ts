@@ -52,6 +52,10 @@ export class ExpiryWalks {
     return changetype<ExpiryWalk>(walks + 24);
   }
 
+  @inline static get isAnyRunning(): bool {
+    return (ExpiryWalks.keys.facts | ExpiryWalks.fields.facts) != 0;
+  }
+
   /** Ends the walks in a table whose buckets were replaced. */
   static stopIn(table: usize): void {
     if (ExpiryWalks.keys.table == table) ExpiryWalks.keys.stop();
@@ -63,11 +67,21 @@ export class ExpiryWalks {
     if (ExpiryWalks.fields.table == table) ExpiryWalks.fields.skip(count);
   }
 
-  /** Ends the walks in the tables from address `start` up to `end`, which are about to be freed. */
-  static stopBetween(start: usize, end: usize): void {
-    const keys = ExpiryWalks.keys;
-    const fields = ExpiryWalks.fields;
-    if (keys.table >= start && keys.table < end) keys.stop();
-    if (fields.table >= start && fields.table < end) fields.stop();
+  /** Notes the new address of the table that belongs to these facts. */
+  @inline static followTable(facts: usize, table: usize): void {
+    if (ExpiryWalks.keys.facts == facts) ExpiryWalks.keys.table = table;
+    if (ExpiryWalks.fields.facts == facts) ExpiryWalks.fields.table = table;
+  }
+
+  /** Notes the new address of a slot's facts. */
+  static followFacts(before: usize, after: usize): void {
+    if (ExpiryWalks.keys.facts == before) ExpiryWalks.keys.facts = after;
+    if (ExpiryWalks.fields.facts == before) ExpiryWalks.fields.facts = after;
+  }
+
+  /** Ends the walks in the slot whose facts are about to be freed. */
+  static stopFor(facts: usize): void {
+    if (ExpiryWalks.keys.facts == facts) ExpiryWalks.keys.stop();
+    if (ExpiryWalks.fields.facts == facts) ExpiryWalks.fields.stop();
   }
 }
