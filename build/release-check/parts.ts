@@ -81,6 +81,7 @@ const soaks: Rows = {
   applications: ["core", 1, ""],
   bloom: ["core", 0.3, "SOAK_MINUTES=0.25"],
   "durable-sidekiq": ["core", 1, ""],
+  crowd: ["core", 2.5, ""],
   forwarding: ["core", 2, "SOAK_ROUNDS=6"],
   hostile: ["core", 1, "ATOLL_SEEDS=2"],
   "hostile-scripts": ["core", 0.5, ""],
