@@ -124,10 +124,10 @@ export class RequestReader {
   /** Doubles the buffer, but not far beyond a long argument that is arriving. */
   private capacityFor(neededBytes: number, chunkBytes: number): number {
     const doubled = 2 * neededBytes - chunkBytes;
+    // The argument may be complete without `peek` having seen it, because the client's commands have to wait.
+    const isArriving = this.length < this.awaitedEnd;
     const isLong = this.awaitedEnd > 2 * this.examined;
-    return isLong
-      ? Math.min(doubled, Math.max(neededBytes, this.awaitedEnd + chunkBytes))
-      : doubled;
+    return isArriving && isLong ? Math.min(doubled, this.awaitedEnd + chunkBytes) : doubled;
   }
 
   rest(): Uint8Array {

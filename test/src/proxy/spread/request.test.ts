@@ -93,3 +93,17 @@ test("before the login, only small commands are read", () => {
     expect(reader.isMalformed).toBe(true);
   }
 });
+
+test("input that piles up behind an incomplete command is copied only when it has doubled", () => {
+  const command = latin1(commandOf("SET", "k", "v".repeat(1000)));
+  const reader = new RequestReader();
+  reader.push(command.subarray(0, 100));
+  expect(reader.peek(2 ** 29, true)).toBeUndefined();
+  reader.push(command.subarray(100));
+  const buffers = new Set<ArrayBufferLike>();
+  for (let count = 0; count < 1000; count++) {
+    reader.push(command);
+    buffers.add(reader.rest().buffer);
+  }
+  expect(buffers.size).toBeLessThan(12);
+});
