@@ -79,7 +79,8 @@ export class SpreadClient implements PlainClient, PipelineClient, Turns {
   private isClosed = false;
   /** Number of bytes that this client has added to the node's count of client memory. */
   private countedBytes = 0;
-  private replyBytesAtCron = -1;
+  /** True if no command, and no part of one, has started or been answered since the last `reportLeft`. */
+  private isStalled = false;
 
   /** Opens a client. Returns undefined if there is no memory for it, or if its user is missing or disabled. */
   static open(shared: SharedParts, link: ClientLink, login?: Login): SpreadClient | undefined {
@@ -172,9 +173,8 @@ export class SpreadClient implements PlainClient, PipelineClient, Turns {
    * says that so many clients are in this state that they are probably gone, and must not keep others out.
    */
   reportLeft(isCrowded: boolean): void {
-    const { replyBytes } = this.home.client;
-    const isStalled = replyBytes === this.replyBytesAtCron && this.link.pendingBytes === 0;
-    this.replyBytesAtCron = replyBytes;
+    const isStalled = this.isStalled && this.link.pendingBytes === 0;
+    this.isStalled = true;
     if (isCrowded && isStalled) this.out.closeAfterSending();
     else for (const link of this.links.busy) link.reportLeft();
   }
@@ -241,6 +241,7 @@ export class SpreadClient implements PlainClient, PipelineClient, Turns {
   }
 
   output(bytes: Uint8Array, start: number, end: number): void {
+    this.isStalled = false;
     if (this.silence !== 0 || this.isClosed) return;
     // A wait that `finish` has ended gets no reply, because its own timeout has not passed.
     const mayBeTimeout = this.isFinishing && this.isBlocked && !this.out.isInPieces;
@@ -369,6 +370,7 @@ export class SpreadClient implements PlainClient, PipelineClient, Turns {
         const part = this.parts.next();
         if (part.done === true) this.parts = undefined;
         else pipeline.add(part.value);
+        this.isStalled = false;
         continue;
       }
       if (this.isAlone && !this.endAlone()) return false;
@@ -384,6 +386,7 @@ export class SpreadClient implements PlainClient, PipelineClient, Turns {
       if (request === undefined) return !reader.isMalformed;
       if (!this.dispatch.start(request)) return false;
       reader.consume();
+      this.isStalled = false;
     }
     return false;
   }

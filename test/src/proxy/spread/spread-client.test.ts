@@ -186,3 +186,22 @@ test("clients that give up on a frozen owner do not pile up", async () => {
   await rig.pass(200, 100);
   expect(rig.node.clients.connectionCount).toBe(1 + leavingClientsMax);
 });
+
+test("many clients that have left keep their writes while these advance without replies", async () => {
+  const writes = Array(500).fill("SET a 1");
+  for (let count = 0; count < 2 * leavingClientsMax; count++) {
+    const sender = rig.open();
+    await rig.say(sender, "CLIENT REPLY OFF", ...writes);
+    sender.client.onInputEnd();
+  }
+  let arrived = 0;
+  for (let cron = 0; cron < 5; cron++) {
+    await rig.pass(100);
+    for (const end of rig.ends) {
+      const { length } = end.take();
+      arrived += length;
+      end.reply("+OK\r\n".repeat(length));
+    }
+  }
+  expect(arrived).toBe(2 * leavingClientsMax * writes.length);
+});
