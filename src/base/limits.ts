@@ -275,6 +275,8 @@ export const forwardServedMs = 1000;
 export const linkKeepAliveMs = 10_000;
 /** The pause before a subscription is tried again on a node that has refused the login. */
 export const feedRefusedMs = 1000;
+/** A feed ends if its owner takes this long to answer. That closes all its clients, so a slow script must not do it. */
+export const feedReplyMsMax = 60_000;
 /** The tunnel to one of several owners is closed when it has had no client for this long. */
 export const ownerTunnelIdleMs = 60_000;
 /** An owner accepts this many channels in one tunnel for each of its `maxclients`. A client may also need a feed. */
@@ -283,7 +285,7 @@ export const ownerChannelsPerClient = 3;
 export const ownerDialsMax = 4;
 /**
  * A client that has left looks like one that has closed only its sending half. When more than this many of them await a
- * reply, those that got none since the last cron are closed.
+ * reply, those whose commands have not advanced since the last cron are closed.
  */
 export const leavingClientsMax = 32;
 /**

@@ -70,6 +70,15 @@ export interface LinkOptions extends ReplyLimits {
 
 export type Done = (outcome: Reply | Loss) => void;
 
+interface Request {
+  readonly done: Done;
+  readonly dueMs: number;
+  /** The first word of the message that answers this request. */
+  readonly confirmation?: string;
+  /** The second word of that message, if it must be compared too. */
+  readonly name?: string;
+}
+
 export class Link {
   /** True from the moment when the connection is made, also after its loss. */
   hasOpened = false;
@@ -79,7 +88,7 @@ export class Link {
   private readonly socket: LinkSocket;
   private readonly reader: ReplyReader;
   /** Oldest first, which is the order of their replies. */
-  private readonly requests: { done: Done; dueMs: number; confirmation?: string }[] = [];
+  private readonly requests: Request[] = [];
   /** In RESP2, where messages are arrays like other replies. */
   private isSubscribed = false;
   private onBytes: ((bytes: Uint8Array) => void) | undefined;
@@ -148,6 +157,14 @@ export class Link {
     this.send([renamed, name], { done, dueMs: Infinity, confirmation: command });
   }
 
+  /**
+   * Ends a subscription. This waits for an answer, so that a refusal is not taken for that of a later request. The name
+   * is compared, because a server announces with the same word that it has cancelled another shard channel.
+   */
+  unsubscribe(command: "unsubscribe" | "punsubscribe" | "sunsubscribe", name: string): void {
+    this.send([command, name], { done: () => {}, dueMs: Infinity, confirmation: command, name });
+  }
+
   /** Sends bytes whose replies, if any, are for `onMessage`. No request may follow before they have come. */
   write(bytes: Uint8Array): void {
     if (this.loss !== undefined) return;
@@ -166,7 +183,7 @@ export class Link {
     this.end("closed", reason);
   }
 
-  private send(words: readonly Text[], request: Link["requests"][number]): void {
+  private send(words: readonly Text[], request: Request): void {
     const { requestsMax = linkRequestsMax } = this.options;
     if (this.loss !== undefined) request.done(this.loss);
     else if (this.requests.push(request) > requestsMax) {
@@ -199,7 +216,8 @@ export class Link {
     const { onMessage } = this.options;
     const request = this.requests[0];
     const word = reply.items[0]?.text;
-    const confirms = word !== undefined && word === request?.confirmation;
+    const isNamed = request?.name === undefined || request.name === reply.items[1]?.text;
+    const confirms = word !== undefined && word === request?.confirmation && isNamed;
     if (confirms) this.isSubscribed = reply.type === "array";
     const isMessage =
       reply.type === "push" || (this.isSubscribed && word !== undefined && word !== "pong");

@@ -9,7 +9,12 @@ import { whyTurnedAway } from "../turning-away.ts";
 import type { Asker } from "./asker.ts";
 import { callOf, decode } from "./call.ts";
 import type { Output } from "./output.ts";
-import type { FeedListener, FeedMessage, SharedFeed } from "./shared-feeds.ts";
+import {
+  type FeedListener,
+  type FeedMessage,
+  type SharedFeed,
+  unsubscribes,
+} from "./shared-feeds.ts";
 import type { SideOutcome } from "./side-links.ts";
 
 const kinds = ["channel", "pattern", "shardChannel"] as const;
@@ -35,8 +40,7 @@ export class Feeds {
   private readonly wanted = noNames();
   private readonly feeds = new Map<string, Feed>();
   /**
-   * IDs of primaries that dropped an established subscription link, for example at their output buffer limit or on a
-   * restart.
+   * IDs of primaries whose established feed was lost, for example at their output buffer limit or on a restart.
    */
   private readonly interrupted = new Set<string>();
   /** The time at which each node last refused the client's login, keyed by node ID. */
@@ -81,7 +85,7 @@ export class Feeds {
       for (const name of this.wanted[kind])
         if (forgets && !this.listens(kind, name)) this.wanted[kind].delete(name);
     for (const [id, { shared, listener, names, isConfirmed }] of this.feeds) {
-      if (isConfirmed && shared.loss?.code === "dropped") this.interrupted.add(id);
+      if (isConfirmed && shared.loss !== undefined) this.interrupted.add(id);
       for (const kind of kinds) {
         for (const name of names[kind]) {
           if (this.sourcesOf(kind, name, all).includes(id)) continue;
@@ -202,7 +206,7 @@ export class Feeds {
   }
 
   private open(id: string): Feed | undefined {
-    const { parts, links } = this.asker;
+    const { parts, links, client } = this.asker;
     const nowMs = parts.node.clock.steadyMs();
     if (nowMs - (this.refusedMs.get(id) ?? Number.NEGATIVE_INFINITY) < feedRefusedMs)
       return undefined;
@@ -218,7 +222,10 @@ export class Feeds {
         this.onDenied();
       },
     };
-    const shared = parts.sharedFeeds.join(id, links.profile, listener);
+    // If the user may not unsubscribe, subscriptions end only with the feed, and would pile up in a shared one.
+    const mayShare = Object.values(unsubscribes).every((name) => this.asker.mayRun([name]));
+    const soleClientId = mayShare ? undefined : client.id;
+    const shared = parts.sharedFeeds.join(id, links.profile, listener, soleClientId);
     if (shared === undefined) return undefined;
     // A feed stays logged in when its user is changed, so a client that joins it must pass a check of its own.
     const checked =

@@ -2,20 +2,25 @@
  * The subscriptions that this node has on other nodes. Clients with the same login share them, so each message crosses
  * the network once, and a client that does not read delays no other. `Feeds` uses them for one client.
  */
+import { feedReplyMsMax } from "../../base/limits.ts";
 import { bulk, encodeReply, type Protocol, push } from "../../base/redis/reply.ts";
 import type { BareNode } from "../../node/bare-node.ts";
 import type { TopicKind } from "../../node/pubsub/topics.ts";
-import { encodeCommand } from "../../resp/command.ts";
 import { type Done, Link, type Loss } from "../../resp/link.ts";
 import type { Reply } from "../../resp/reply.ts";
 import type { Identity } from "../owners/login.ts";
 import type { Owners } from "../owners/owners.ts";
 import { RequestSocket } from "../owners/request-socket.ts";
 
-const commands = {
+const subscribes = {
   channel: "subscribe",
   pattern: "psubscribe",
   shardChannel: "ssubscribe",
+} as const;
+export const unsubscribes = {
+  channel: "unsubscribe",
+  pattern: "punsubscribe",
+  shardChannel: "sunsubscribe",
 } as const;
 const kindOfMessage: Readonly<Record<string, TopicKind>> = {
   message: "channel",
@@ -63,7 +68,7 @@ export class SharedFeed {
       "",
     );
     const options = {
-      idleMsMax: node.configuration.get("cluster-node-timeout"),
+      idleMsMax: feedReplyMsMax,
       // There is one request for each subscription, and those of each client are bounded.
       requestsMax: Number.POSITIVE_INFINITY,
       onMessage: (message: Reply): void => this.onMessage(message),
@@ -88,7 +93,7 @@ export class SharedFeed {
     const waiting = [done];
     const topic: Topic = { listeners: new Set([listener]), answer: waiting };
     this.topics.set(key, topic);
-    this.link.subscribe(commands[kind], name, (outcome) => {
+    this.link.subscribe(subscribes[kind], name, (outcome) => {
       if (outcome.type === "array") topic.answer = outcome;
       else if (this.topics.get(key) === topic) this.topics.delete(key);
       for (const each of waiting) each(outcome);
@@ -100,7 +105,7 @@ export class SharedFeed {
     const listeners = this.topics.get(key)?.listeners;
     if (listeners?.delete(listener) !== true || listeners.size > 0) return;
     this.topics.delete(key);
-    this.link.write(encodeCommand([commands[kind].replace("sub", "unsub"), name]));
+    this.link.unsubscribe(unsubscribes[kind], name);
   }
 
   /** The listener must have ended its subscriptions. */
@@ -132,7 +137,7 @@ export class SharedFeed {
       listener.onMessage(message);
   }
 
-  /** A subscription that is not confirmed yet is a new one. The message then only confirms the end of the former. */
+  /** A subscription that is not confirmed yet is a new one. The owner has then cancelled only the former. */
   private onCancelled(name: string): void {
     const key = `shardChannel ${name}`;
     const topic = this.topics.get(key);
@@ -150,9 +155,17 @@ export class SharedFeeds {
     private readonly owners: Owners,
   ) {}
 
-  /** Adds the listener to the feed from this node, or returns undefined if that node has failed. */
-  join(id: string, identity: Identity, listener: FeedListener): SharedFeed | undefined {
-    const key = JSON.stringify([id, identity.user, identity.password ?? 0]);
+  /**
+   * Adds the listener to the feed from this node, or returns undefined if that node has failed. With `soleClientId`,
+   * no other client shares the feed.
+   */
+  join(
+    id: string,
+    identity: Identity,
+    listener: FeedListener,
+    soleClientId?: number,
+  ): SharedFeed | undefined {
+    const key = JSON.stringify([id, identity.user, identity.password ?? 0, soleClientId]);
     const known = this.feeds.get(key);
     if (known !== undefined) {
       known.listeners.add(listener);

@@ -1,6 +1,6 @@
 import { beforeEach, expect, test } from "bun:test";
 import { latin1 } from "../../../../src/base/bytes/bytes.ts";
-import { feedRefusedMs } from "../../../../src/base/limits.ts";
+import { feedRefusedMs, feedReplyMsMax } from "../../../../src/base/limits.ts";
 import { keyHashSlot } from "../../../../src/base/redis/hash-slot.ts";
 import {
   commandOf,
@@ -159,4 +159,65 @@ test("a client whose login an owner refuses does not join its feed", async () =>
   const other = await join("-WRONGPASS no\r\n");
   feed.reply(message);
   expect([client.say(), other.say()]).toEqual([message, ""]);
+});
+
+test("a refused unsubscription is not taken as the answer to another client's subscription", async () => {
+  await listen();
+  const feed = rig.end("A");
+  await rig.say(client, "SSUBSCRIBE a");
+  await rig.answer("A", commandOf("ssubscribe", "a", "1"));
+  const other = await join();
+  client.destroy();
+  await rig.say(other, "SSUBSCRIBE {a}2");
+  expect(feed.take()).toEqual(["sunsubscribe a", "ssubscribe {a}2"]);
+  feed.reply(redirection("MOVED", "a", "B"));
+  expect(await rig.say(other)).toBe("");
+  feed.reply(commandOf("ssubscribe", "{a}2", "1"));
+  expect(await rig.say(other)).toContain("ssubscribe");
+  feed.reply(commandOf("smessage", "{a}2", "hello"));
+  expect(other.say()).toContain("hello");
+});
+
+test("an owner's cancellation is not taken as the answer to an unsubscription", async () => {
+  await listen();
+  const feed = rig.end("A");
+  const other = await join();
+  await rig.say(client, "SSUBSCRIBE a");
+  await rig.say(other, "SSUBSCRIBE {a}2");
+  feed.reply(commandOf("ssubscribe", "a", "1") + commandOf("ssubscribe", "{a}2", "2"));
+  await rig.settle();
+  client.destroy();
+  await rig.settle();
+  expect(feed.take().at(-1)).toBe("sunsubscribe a");
+  feed.reply(commandOf("sunsubscribe", "{a}2", "1") + commandOf("sunsubscribe", "a", "0"));
+  await rig.pass(100);
+  expect(feed.take()).toEqual(["ssubscribe {a}2"]);
+});
+
+test("a user who may not unsubscribe leaves no subscription on the owner", async () => {
+  rig.admin("ACL SETUSER app on nopass allchannels +ssubscribe");
+  const clients = [rig.open({ user: "app" }), rig.open({ user: "app" })];
+  for (const each of clients) await rig.say(each, "SSUBSCRIBE a");
+  expect(rig.ends.map((end) => end.take())).toEqual([["ssubscribe a"], ["ssubscribe a"]]);
+  clients[0]?.destroy();
+  expect(rig.ends.map(({ isClosed }) => isClosed)).toEqual([true, false]);
+});
+
+test("a subscription that waits for a slow owner costs the other clients no message", async () => {
+  await listen();
+  const feed = rig.end("A");
+  const other = await join();
+  await rig.say(other, "SSUBSCRIBE a");
+  await rig.pass(2 * rig.node.configuration.get("cluster-node-timeout"));
+  feed.reply(message);
+  expect([client.say(), other.say()]).toEqual([message, message]);
+});
+
+test("a client is closed if its feed has timed out", async () => {
+  await listen();
+  await rig.say(await join(), "SSUBSCRIBE a");
+  rig.logins = "accepted";
+  await rig.pass(feedReplyMsMax + 1000);
+  await rig.answer("A", commandOf("subscribe", channel, "1"));
+  expect(client.isClosed).toBe(true);
 });
