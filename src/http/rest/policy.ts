@@ -13,6 +13,8 @@ export interface Permission {
   readonly mayLeaveState?: boolean;
   /** It may have an effect before it waits for its reply. So it is never sent again. */
   readonly mayWait?: boolean;
+  /** Its reply may be the only copy of something that it has removed. */
+  readonly mayWrite?: boolean;
 }
 
 const needsConnection =
@@ -68,7 +70,7 @@ export function judge(commands: CommandTable, words: Words, isReadOnly: boolean)
   if (isReadOnly && (!reads || tooMighty.has(fullName)))
     return { error: readOnlyError(`the '${fullName}'`) };
   const mayLeaveState = (flags & CommandFlag.Admin) !== 0 || fullName.startsWith("client|");
-  return { mayLeaveState, mayWait: mayLeaveState || waiting.has(fullName) };
+  return { mayLeaveState, mayWait: mayLeaveState || waiting.has(fullName), mayWrite: !reads };
 }
 
 export function readOnlyError(command: string): string {

@@ -55,6 +55,9 @@ export class RequestLink extends RestLink {
   /** That of the current request. */
   allowance = new Allowance(restReplyBytesMax);
   readonly awaitsFate = true;
+  takesLimitError = false;
+  /** After a refusal for the size of a reply: the complete replies before that one. */
+  repliesBeforeLimit: readonly RawReply[] = [];
   private readonly ends = new ReplyEnds();
   private replies: RawReply[] = [];
   /** What has arrived of the next reply. */
@@ -115,6 +118,8 @@ export class RequestLink extends RestLink {
   }
 
   onReplyTooLarge(): void {
+    if (this.failure === undefined)
+      this.repliesBeforeLimit = this.replies.slice(this.hasGreeting ? 1 : 0);
     this.fail(this.allowance.isShortOfMemory ? noRoom : tooLong);
   }
 
@@ -123,7 +128,10 @@ export class RequestLink extends RestLink {
     // The next request must not get a reply that nobody has asked for.
     if (this.isDone) this.fail(lost);
     else if (this.allowance.take(length)) this.read(memory, offset, offset + length);
-    else this.onReplyTooLarge();
+    else {
+      if (this.takesLimitError) this.read(memory, offset, offset + this.allowance.roomBytes);
+      this.onReplyTooLarge();
+    }
   }
 
   private read(memory: Uint8Array, start: number, end: number): void {
@@ -150,6 +158,7 @@ export class RequestLink extends RestLink {
   }
 
   discardReplies(): void {
+    this.repliesBeforeLimit = [];
     this.failure ??= unknownFate("the append-only file cannot be written");
   }
 

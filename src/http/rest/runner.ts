@@ -82,10 +82,16 @@ export class Runner {
     const link = this.pool.take(caller, peer);
     if (link instanceof RestRefusal) return link;
     link.allowance = options.allowance;
+    // A refusal of the whole request would lose what its earlier commands have removed.
+    const keepsEarlier = !isAtomic && permissions.slice(0, -1).some(({ mayWrite }) => mayWrite);
+    link.takesLimitError = keepsEarlier;
     const finish = (answer: Answer): Answer | Promise<Answer> => {
       const hasFailed = answer instanceof RestRefusal;
       this.pool.release(link, caller, !hasFailed && !permissions.some((it) => it.mayLeaveState));
-      return hasFailed ? answer : complete(answer);
+      if (!hasFailed) return complete(answer);
+      const earlier = link.repliesBeforeLimit;
+      if (!keepsEarlier || earlier.length === 0) return answer;
+      return complete(admitted.map((_, at) => earlier[at] ?? errorReply(answer.text)));
     };
     const answer = isAtomic ? transact(link, admitted) : link.run(admitted);
     return answer instanceof Promise ? answer.then(finish) : finish(answer);

@@ -31,6 +31,8 @@ export interface ClientLink {
   readonly pendingCount: number;
   /** The link's own limit: the most bytes of further replies that it takes now. No longer reply is built. */
   readonly replyRoom?: number | undefined;
+  /** A reply beyond that limit becomes an error, because closing the client would cost it the replies of its writes. */
+  readonly takesLimitError?: boolean;
   /** When the primary changes, the link waits a moment to learn from the former one which commands have run. */
   readonly awaitsFate?: boolean;
   /**

@@ -118,6 +118,10 @@ export class HeldLink implements ClientLink {
     return this.inner.isInternal === true;
   }
 
+  get takesLimitError(): boolean {
+    return this.inner.takesLimitError === true;
+  }
+
   get carrier(): Client | undefined {
     return this.inner.carrier;
   }

@@ -67,7 +67,8 @@ export class ReplyLimits {
   /** Called when an error has replaced a reply that was longer than `room`. */
   onCut(client: Client, command = Command.None): void {
     // The node of a forwarded client needs the error, to tell it from a lost connection.
-    if (client.isForwarded || this.freeBytes(command) <= this.node.limits.ownRoom(client)) return;
+    if (client.isForwarded || client.link.takesLimitError) return;
+    if (this.freeBytes(command) <= this.node.limits.ownRoom(client)) return;
     this.node.limits.cutOff(client);
   }
 

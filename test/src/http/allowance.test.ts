@@ -54,3 +54,22 @@ test("the dashboard refuses a reply that does not fit", async () => {
   expect((await run(own, "GET k")).length).toBeGreaterThan(999_999);
   await expectNothingHeld(rig);
 });
+
+test("a pipeline returns what it has popped before a reply that is too large", async () => {
+  const rest = small(new RestNode());
+  rest.must("RPUSH jobs first second");
+  const tooLarge = ["MGET", ...Array(300).fill("k")];
+  expect(await rest.post("/pipeline", [["LPOP", "jobs"], tooLarge, ["PING"]])).toMatch(
+    /^200 \[\{"result":"first"\},\{"error":"OOM [^"]*"\},\{"result":"PONG"\}\]$/,
+  );
+  // These replies are too short for the engine to refuse, and exceed the limit only together.
+  rest.must(`SET short ${"x".repeat(20_000)}`);
+  const many = await rest.post("/pipeline", [
+    ["LPOP", "jobs"],
+    ...Array(400).fill(["GET", "short"]),
+  ]);
+  expect(many.slice(0, 30)).toStartWith('200 [{"result":"second"}');
+  expect(many.slice(-400)).toContain("too little memory");
+  expect(await rest.post("/pipeline", [["LLEN", "jobs"], tooLarge])).toStartWith("413");
+  await expectNothingHeld(rest);
+});
