@@ -44,7 +44,9 @@ export function growLargeArgument(client: ClientState, length: u32): bool {
   const filled = <usize>client.largeArgumentFilled;
   if (filled + length <= largeArgumentCapacity(client)) return true;
   const whole = <usize>client.bulkLength + RAW_HEADER + 2;
-  const size = min(whole, (filled + length + RAW_HEADER) << 1);
+  const doubled = (filled + length + RAW_HEADER) << 1;
+  // The old allocation cannot move while the new one is sought, so the last step starts from at most half of the size.
+  const size = doubled > whole >> 1 ? whole : doubled;
   if (!ensureInputMemory(client, size)) return false;
   const before = largeArgumentCapacity(client);
   client.largeArgument = resize(client.largeArgument, filled + RAW_HEADER, size);

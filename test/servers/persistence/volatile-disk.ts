@@ -43,6 +43,8 @@ interface OpenFile {
   readonly path: string;
   /** The errors of the file that a sync of this descriptor has reported, or that are older than it. */
   seenErrors: number;
+  /** Where a read without a position continues. */
+  readPosition?: number;
 }
 
 export class VolatileDisk {
@@ -295,12 +297,15 @@ export class VolatileDisk {
   private read(
     descriptor: number,
     into: Uint8Array,
-    offset: number,
-    length: number,
-    position: number,
+    offset = 0,
+    length = into.length,
+    given?: number,
   ): number {
+    const opened = this.open.get(descriptor);
+    const position = given ?? opened?.readPosition ?? 0;
     const bytes = this.fileOf(descriptor).current.bytes.subarray(position, position + length);
     into.set(bytes, offset);
+    if (opened !== undefined && given === undefined) opened.readPosition = position + bytes.length;
     return bytes.length;
   }
 
