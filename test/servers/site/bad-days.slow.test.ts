@@ -91,7 +91,7 @@ testWithWeather(
   async () => {
     await using days = await BadDays.create(testSeed);
     const { site, machines } = days;
-    for (const machine of machines) machine.pretendMemory(336 * 2 ** 20);
+    for (const machine of machines) machine.pretendMemory(392 * 2 ** 20);
     await days.found();
     const value = "x".repeat(100_000);
     const before = await memoryOf(site.members[0]!);
