@@ -25,6 +25,8 @@ export const previousRelease = "0.5.0";
 export const modeSwitchRelease = "0.6.0";
 /** The first release in which the boxes are also the voters of a single shard that was never reshaped. */
 export const boxVotersRelease = "0.6.0";
+/** The first release whose boxes read deflated reports. */
+export const deflatedReportsRelease = "0.6.0";
 
 /** Returns true if `release` is `wanted` or a later one. It may have a suffix, as in "0.6.0, commit 1a2b3c4d". */
 export function isAtLeast(release: string, wanted: string): boolean {

@@ -10,6 +10,7 @@
 
 import { equal } from "../../base/bytes/bytes.ts";
 import { tlsWriteBytesMax } from "../../base/limits.ts";
+import { deflatedReportsRelease, isAtLeast } from "../../base/version.ts";
 import { type Silence, silences } from "../../health/box-phrases.ts";
 import type { BoxReport } from "../../keeper/report.ts";
 import { type Role, SealedLink, type SealFault } from "../../secret/sealed.ts";
@@ -138,7 +139,10 @@ export class Channel {
     else if ("refusedNodeIds" in report) {
       if (this.role === "listening") this.sendRecord(REFUSAL);
       owner.onFault(silences.olderRelease, report.refusedNodeIds);
-    } else owner.onReport(report);
+    } else {
+      this.deltas.mayDeflate ||= isAtLeast(report.release, deflatedReportsRelease);
+      owner.onReport(report);
+    }
   }
 
   /** Shuts the channel down. Its owner gets no more events, not even for the rest of the current chunk. */

@@ -82,7 +82,7 @@ function clockAtEnd(bytes: Buffer): BoxReport["clock"] {
   return Number.isFinite(wallMs + siteMs) ? { wallMs, siteMs } : undefined;
 }
 
-/** Only reports of the previous release and later ones pass this check, so no later rule asks for a peer's release. */
+/** Only reports of the previous release and later ones pass this check, so no later rule asks about older ones. */
 function readReport(bytes: Uint8Array): BoxReport | RefusedReport | undefined {
   if (checkMessagePack(bytes, packLimits) !== undefined) return undefined;
   const value = decode(bytes);

@@ -1,10 +1,11 @@
 import { afterEach, describe, expect, spyOn, test } from "bun:test";
 import { connect } from "node:net";
 import { hostname } from "node:os";
+import { atollVersion, previousRelease } from "../../../../src/base/version.ts";
 import { addressesFor } from "../../../../src/box/peers/addresses.ts";
 import { Channel } from "../../../../src/box/peers/channel.ts";
 import { ReportDeltas } from "../../../../src/box/peers/deltas.ts";
-import { boxLinkTimes, boxReportBytesMax } from "../../../../src/box/peers/limits.ts";
+import { boxLinkTimes, boxReportBytesMax, boxWakeBytes } from "../../../../src/box/peers/limits.ts";
 import { Peers } from "../../../../src/box/peers/peers.ts";
 import { silences } from "../../../../src/health/box-phrases.ts";
 import { unprovenLinksMax } from "../../../../src/secret/limits.ts";
@@ -90,7 +91,10 @@ function openSealedMock(
   const settings = {
     secrets,
     tls: new SecretTls(() => ({ secrets: secrets() })),
-    codec: { encode: ({ bytes }) => bytes, decode: (bytes) => ({ bytes: Uint8Array.from(bytes) }) },
+    codec: {
+      encode: ({ bytes }) => bytes,
+      decode: (bytes) => ({ bytes: Uint8Array.from(bytes), release: previousRelease }),
+    },
   };
   return openMock((socket, chunk) => {
     socket.data ??= new Channel("listening", settings, {
@@ -570,4 +574,21 @@ test("boxes get shortened reports, even if they never rest", async () => {
   for (let round = 0; round < 4; round++) expect(await a.ask(b.name)).toBe("b");
   const lengths = restore.mock.calls.map(([record]) => record.length);
   expect(lengths.at(-1)).toBeLessThan(lengths[1]);
+});
+
+test.each([
+  [atollVersion, true],
+  [previousRelease, false],
+])("a report that changes its length is shortened for release %s: %p", async (release, isShort) => {
+  const restore = spyOn(ReportDeltas.prototype, "restore");
+  cleanUps.push(() => restore.mockRestore());
+  const a = openBox("a");
+  const b = openBox("b");
+  a.report = { ...a.report, release };
+  for (let round = 1; round < 4; round++) {
+    b.report = { ...b.report, runId: "b".repeat(round), hasHeartbeats: false };
+    expect(await a.ask(b.name)).toBe("b");
+  }
+  const [record] = restore.mock.calls.at(-1);
+  expect(record.length === 2 * boxWakeBytes).toBe(isShort);
 });
