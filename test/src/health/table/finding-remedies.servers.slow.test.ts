@@ -167,14 +167,17 @@ test("hidden samples, and data that is never saved", async () => {
 });
 
 async function rewriteOnFullDisk(kind) {
-  const disk = mountDisk(4 * 1024 * 1024);
+  const diskBytes = 16 * 1024 * 1024;
+  const disk = mountDisk(diskBytes);
   await using stack = new AsyncDisposableStack();
   stack.defer(() => unmount(disk));
-  writeFileSync(join(disk, "filler"), Buffer.alloc(2_500_000));
+  writeFileSync(join(disk, "filler"), Buffer.alloc(diskBytes - 1_700_000));
   const server = await startPrimary(kind, `dir ${disk}`, "appendonly yes");
   stack.defer(() => server.kill());
   await server.must("SET", "large", randomBytes(1_000_000));
   await server.call("BGREWRITEAOF");
+  // Until the rewrite has failed, the same finding only warns of the lack of space.
+  await until(async () => String(await server.must("INFO")).includes("bgrewrite_status:err"));
   const text = await untilReported(server, /^at-risk failed-rewrite$/);
   rmSync(join(disk, "filler"));
   await send(server, advised("rewrite-file", text));
