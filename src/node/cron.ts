@@ -13,7 +13,7 @@ import {
   purgeSliceMs,
   restoreSilenceMsMax,
 } from "../base/limits.ts";
-import { type Client, ClientState } from "./clients/client.ts";
+import { type Client, isBlocked } from "./clients/client.ts";
 import type { Commons } from "./commons.ts";
 import { Defrag } from "./defrag.ts";
 import type { Execution } from "./execution/execution.ts";
@@ -248,7 +248,7 @@ export class Cron {
 
   private closeIdle(client: Client, timeoutMs: number): void {
     const idleMs = this.node.clock.monotonicMs() - client.lastActiveMs;
-    const waits = client.state === ClientState.Blocked || client.state === ClientState.Paused;
+    const waits = isBlocked(client);
     const exempt = client.kind !== "normal" || client.isMonitor || client.isForwarded || waits;
     // Redis counts in whole seconds and closes a client once its idle time exceeds the timeout.
     if (exempt || client.closed || idleMs <= timeoutMs) return;

@@ -219,3 +219,8 @@ export function isLocal(client: Client): boolean {
   if (link.carrier !== undefined && !isLocal(link.carrier)) return false;
   return link.unixSocket || /^(?:127\.|\[::1\])/.test(link.remoteAddress);
 }
+
+/** Redis counts a paused client as blocked, too. */
+export function isBlocked(client: Client): boolean {
+  return client.state === ClientState.Blocked || client.state === ClientState.Paused;
+}

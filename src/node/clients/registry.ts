@@ -6,7 +6,7 @@ import { redacted } from "../../base/log.ts";
 import { reportsAtLeast } from "../../config/reported-version.ts";
 import type { NodeModules } from "../modules.ts";
 import { BlockedClients } from "./blocked.ts";
-import { type Client, ClientState } from "./client.ts";
+import { type Client, ClientState, isBlocked } from "./client.ts";
 import { CurrentCall } from "./current-call.ts";
 import { ClientMemory } from "./memory.ts";
 import { Waits } from "./waits.ts";
@@ -204,11 +204,6 @@ export function commandBytes(count: number, lengthOf: (index: number) => number)
     bytes += headerBytes(length) + length + 2;
   }
   return bytes;
-}
-
-/** Redis counts a paused client as blocked, too. */
-function isBlocked(client: Client): boolean {
-  return client.state === ClientState.Blocked || client.state === ClientState.Paused;
 }
 
 /** Approximate bytes that the host uses for an idle connection: object, socket and engine record. */

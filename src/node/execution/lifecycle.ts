@@ -1,4 +1,4 @@
-import { Client, type ClientLink, ClientState } from "../clients/client.ts";
+import { Client, type ClientLink, ClientState, isBlocked } from "../clients/client.ts";
 import { Observers } from "../observers.ts";
 import type { Execution } from "./execution.ts";
 import type { ExecutionParts } from "./parts.ts";
@@ -52,7 +52,7 @@ export class Lifecycle {
    * a key or for the end of a pause, as if all its input had been read. Otherwise pending replies are still sent.
    */
   onPeerDone(client: Client): void {
-    if (client.state === ClientState.Blocked || client.state === ClientState.Paused) {
+    if (isBlocked(client)) {
       this.node.clients.drop(client);
     }
   }

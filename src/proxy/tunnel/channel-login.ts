@@ -1,4 +1,5 @@
 /** The payload of the Open and Login frames in a tunnel to one of several owners. It is a JSON array. */
+import { attempt } from "../../base/attempt.ts";
 import { utf8, utf8Text } from "../../base/bytes/bytes.ts";
 import type { Protocol } from "../../base/redis/reply.ts";
 import type { Login } from "../../node/clients/plain-client.ts";
@@ -22,12 +23,7 @@ export function encodeChannelLogin(wanted: ChannelLogin): Uint8Array {
 
 /** Returns undefined if the payload is invalid. */
 export function decodeChannelLogin(bytes: Uint8Array): ChannelLogin | undefined {
-  let fields: unknown;
-  try {
-    fields = JSON.parse(utf8Text(bytes));
-  } catch {
-    return undefined;
-  }
+  const fields: unknown = attempt(() => JSON.parse(utf8Text(bytes)));
   if (!Array.isArray(fields)) return undefined;
   const [remoteAddress, user, password, protocol, database, noTouch]: unknown[] = fields;
   if (!isAddress(remoteAddress) || typeof user !== "string") return undefined;

@@ -1,7 +1,7 @@
 /** One client's channel in a tunnel, on the node that executes its commands. */
 import { assert } from "../../base/assert.ts";
 import { latin1 } from "../../base/bytes/bytes.ts";
-import { type Client, type ClientLink, ClientState } from "../../node/clients/client.ts";
+import { type Client, type ClientLink, ClientState, isBlocked } from "../../node/clients/client.ts";
 import type { ClientMemory } from "../../node/clients/memory.ts";
 import type { LinkEnds } from "../../node/clients/socketless-link.ts";
 import type { DirectClient } from "../local-client.ts";
@@ -165,8 +165,7 @@ export class ExitChannel extends TunnelChannel implements ClientLink {
     if (!this.isPeerDone || this.isClosed) return;
     const { state } = direct.client;
     // As on an ordinary socket, a client that is blocked on a key or by a pause is closed when its input ends.
-    const waits = state === ClientState.Blocked || state === ClientState.Paused;
-    if (waits && (this.isInputOver || this.isPaused)) this.closeWaiting(direct);
+    if (isBlocked(direct.client) && (this.isInputOver || this.isPaused)) this.closeWaiting(direct);
     else if (this.isInputOver && state === ClientState.Ready)
       direct.client.link.closeAfterSending();
   }

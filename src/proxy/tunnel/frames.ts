@@ -9,6 +9,7 @@
  * Numbers are little-endian. The entry node chooses the IDs. A frame for an unknown ID is ignored, because the other
  * end may have sent it before it learnt that the client is gone.
  */
+import { attempt } from "../../base/attempt.ts";
 import { copyBytes, utf8, utf8Text } from "../../base/bytes/bytes.ts";
 import type { Login } from "../../node/clients/plain-client.ts";
 
@@ -238,12 +239,7 @@ export function encodeOpening(opening: Opening): Uint8Array {
 
 /** Decodes the payload of an Open frame. Returns undefined if it is invalid. */
 export function decodeOpening(bytes: Uint8Array): Opening | undefined {
-  let fields: unknown;
-  try {
-    fields = JSON.parse(utf8Text(bytes));
-  } catch {
-    return undefined;
-  }
+  const fields: unknown = attempt(() => JSON.parse(utf8Text(bytes)));
   if (!Array.isArray(fields) || fields.length > 4) return undefined;
   const needsPassword = fields.length === 3 && fields[2] === null;
   if (needsPassword) fields.pop();

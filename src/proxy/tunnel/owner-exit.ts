@@ -6,7 +6,7 @@ import { ClientFlag, Client as Field } from "../../../assembly/abi.ts";
 import { latin1, latin1Part } from "../../base/bytes/bytes.ts";
 import { ownerChannelsPerClient } from "../../base/limits.ts";
 import type { BareNode } from "../../node/bare-node.ts";
-import { type Client, ClientState } from "../../node/clients/client.ts";
+import { type Client, isBlocked } from "../../node/clients/client.ts";
 import { forwarderPrefix } from "../../node/clients/plain-client.ts";
 import { DirectClient } from "../local-client.ts";
 import { turningAway } from "../turning-away.ts";
@@ -65,8 +65,7 @@ export class OwnerExit extends TunnelExit<ForwardedChannel> {
   }
 
   private isInCommand(client: Client): boolean {
-    const waits = client.state === ClientState.Blocked || client.state === ClientState.Paused;
-    return waits || client === this.node.clients.call.suspended;
+    return isBlocked(client) || client === this.node.clients.call.suspended;
   }
 
   private open(id: number, wanted: ChannelLogin): void {
@@ -123,9 +122,7 @@ class ForwardedChannel extends ExitChannel {
   /** The forwarding node says this at each of its crons while it awaits replies. Only a wait at that moment counts. */
   override onPeerDone(): void {
     const { direct } = this;
-    const state = direct?.client.state;
-    if (direct !== undefined && (state === ClientState.Blocked || state === ClientState.Paused))
-      this.closeWaiting(direct);
+    if (direct !== undefined && isBlocked(direct.client)) this.closeWaiting(direct);
   }
 
   override send(memory: Uint8Array, offset: number, length: number): void {
