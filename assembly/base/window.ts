@@ -33,7 +33,10 @@ export function openWindow(pages: u32): bool {
   return openBest(searchStart, pages, length) || (searchStart != 0 && openBest(0, pages, length));
 }
 
-/** Opens the window from `from` on that has the most free pages, among those of `least` to about `wanted` pages. */
+/**
+ * Opens the window with the most free pages. It begins at page `from` or later, and is between `least` and about
+ * `wanted` pages long. Returns false if there is no such window.
+ */
 function openBest(from: u32, least: u32, wanted: u32): bool {
   let bestStart: u32 = 0;
   let bestEnd: u32 = 0;

@@ -1,6 +1,6 @@
 /**
- * A block stores those of 32 consecutive slots that are in use, in order. A bitmap says which these are, so a slot's
- * position is the number of bits before its own. `slot-directory.ts` allocates and finds the blocks.
+ * A block covers 32 consecutive slots, but stores only the ones that are in use, in order. A bitmap marks them, so a
+ * slot's position is the number of set bits before its own. `slot-directory.ts` allocates and finds the blocks.
  *
  *   +0 n x `SlotTable`   +8n n x `SlotCounts`
  *

@@ -99,7 +99,7 @@ export function pairs(state: LuaState): i32 {
   return 3;
 }
 
-/** `getmetatable`. Those of strings and of the global variables are read-only, and that of a library is hidden. */
+/** `getmetatable`. The metatables of strings and of `_G` are read-only, and the metatable of a library is hidden. */
 export function getMetatable(state: LuaState): i32 {
   luaL_checkany(state, 1);
   if (typeAt(state, 1) == LuaType.String) pushName(state, LuaName.StringMetatable);
