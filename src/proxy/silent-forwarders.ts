@@ -2,7 +2,7 @@
  * Unblocks forwarded blocking commands, such as BLPOP, when the node that forwarded them stops responding. This runs on
  * the node that owns the key, because any element that it delivered to a failed node would be lost.
  */
-import { error } from "../base/redis/reply.ts";
+import { error, type ReplyValue } from "../base/redis/reply.ts";
 import { forwarderPrefix } from "../node/clients/plain-client.ts";
 import type { ClusterRuntime } from "../node/cluster/cluster.ts";
 
@@ -10,7 +10,7 @@ import type { ClusterRuntime } from "../node/cluster/cluster.ts";
  * Nodes of all releases understand this error to mean that the command has not run, so a forwarding node that is still
  * alive resends the command.
  */
-const refusal = error(
+export const forwarderIsSilent: ReplyValue = error(
   "UNBLOCKED force unblock from blocking operation, instance state changed (the forwarding node does not answer)",
 );
 
@@ -28,5 +28,5 @@ export function releaseSilentForwarders({ node, core: { queries } }: ClusterRunt
   const recentMs = node.clock.monotonicMs() - node.configuration.get("cluster-node-timeout") / 2;
   for (const { client } of [...blocked])
     if (names.has(client.name) && client.lastActiveMs < recentMs)
-      node.execution.unblockByCommand(client, refusal);
+      node.execution.unblockByCommand(client, forwarderIsSilent);
 }

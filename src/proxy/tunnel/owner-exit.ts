@@ -4,11 +4,12 @@
  */
 import { ClientFlag, Client as Field } from "../../../assembly/abi.ts";
 import { latin1, latin1Part } from "../../base/bytes/bytes.ts";
-import { ownerChannelsPerClient } from "../../base/limits.ts";
+import { ownerChannelsPerClient, ownerTunnelTimeoutsMax } from "../../base/limits.ts";
 import type { BareNode } from "../../node/bare-node.ts";
 import { type Client, isBlocked } from "../../node/clients/client.ts";
 import { forwarderPrefix } from "../../node/clients/plain-client.ts";
 import { DirectClient } from "../local-client.ts";
+import { forwarderIsSilent } from "../silent-forwarders.ts";
 import { turningAway } from "../turning-away.ts";
 import type { TunnelChannel } from "./channel.ts";
 import { type ChannelLogin, decodeChannelLogin } from "./channel-login.ts";
@@ -17,6 +18,7 @@ import { ExitChannel } from "./exit-channel.ts";
 import { FrameType } from "./frames.ts";
 
 export class OwnerExit extends TunnelExit<ForwardedChannel> {
+  protected override readonly silentTimeoutsMax: number = ownerTunnelTimeoutsMax;
   private readonly name: string;
 
   /** `forwarderId` is the ID of the node at the other end. */
@@ -34,6 +36,17 @@ export class OwnerExit extends TunnelExit<ForwardedChannel> {
 
   /** Pings must not count, because a former primary that stops waits until its forwarded clients are quiet. */
   protected override noteInput(): void {}
+
+  /**
+   * Ends the waits for keys well before the tunnel ends. No element then goes to a node that has failed, and one that
+   * returns finds the proof that these commands have not run.
+   */
+  protected override onSilence(): void {
+    const { clients, execution } = this.node;
+    for (const { client } of [...clients.blocked])
+      if (client.link.carrier === this.carrier)
+        execution.unblockByCommand(client, forwarderIsSilent);
+  }
 
   /** The carrier keeps the time of the last activity of clients that are gone. */
   override remove(channel: TunnelChannel): void {

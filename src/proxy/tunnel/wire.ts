@@ -18,6 +18,8 @@ export abstract class Wire<L extends TunnelChannel> implements ChannelWire {
   protected readonly reader = new FrameReader();
   protected readonly writer = new FrameWriter();
   protected isClosed = false;
+  /** For how many node timeouts the other end may be silent. */
+  protected readonly silentTimeoutsMax: number = 1;
   /** Channels that have data and credit to send it, but are waiting for room on the shared connection. */
   private readonly queued = new Set<TunnelChannel>();
   private isScheduled = false;
@@ -68,6 +70,9 @@ export abstract class Wire<L extends TunnelChannel> implements ChannelWire {
 
   protected onPong(): void {}
 
+  /** Called at each ping once the other end has been silent for half a node timeout. */
+  protected onSilence(): void {}
+
   /** Called when the handshake is done. */
   protected begin(): void {
     this.node.execution.duringScript.add(this.duringScript);
@@ -92,8 +97,10 @@ export abstract class Wire<L extends TunnelChannel> implements ChannelWire {
     this.isWatched = true;
     const timeoutMs = this.node.configuration.get("cluster-node-timeout");
     this.node.system.after(Math.max(timeoutMs / tunnelPingsMax, tunnelScriptPongMs), () => {
-      if (this.unansweredPings++ === tunnelPingsMax) this.end("no answer within the node timeout");
+      if (this.unansweredPings++ === tunnelPingsMax * this.silentTimeoutsMax)
+        this.end("no answer within the node timeout");
       if (this.isClosed) return;
+      if (this.unansweredPings > tunnelPingsMax / 2) this.onSilence();
       this.ping();
       this.watch();
     });

@@ -1,6 +1,8 @@
 /** The owner's end of a tunnel, with frames that the test writes. */
-import { beforeEach, expect, test } from "bun:test";
+import { beforeEach, expect, spyOn, test } from "bun:test";
 import { latin1, latin1Part } from "../../../../src/base/bytes/bytes.ts";
+import { ownerTunnelTimeoutsMax, tunnelPingsMax } from "../../../../src/base/limits.ts";
+import type { Node } from "../../../../src/node/node.ts";
 import {
   FrameReader,
   FrameType,
@@ -9,12 +11,13 @@ import {
 } from "../../../../src/proxy/tunnel/frames.ts";
 import { OwnerExit } from "../../../../src/proxy/tunnel/owner-exit.ts";
 import { TestLink } from "../../../support/plain/plain-front.ts";
-import { wholeNode } from "../../../support/servers/bare-node.ts";
+import { linkClient, wholeNode } from "../../../support/servers/bare-node.ts";
 
 let link: TestLink;
 let exit: OwnerExit;
+let node: Node;
 beforeEach(() => {
-  const node = wholeNode(() => {});
+  node = wholeNode(() => {});
   link = new TestLink();
   exit = new OwnerExit(node, node.lifecycle.open(link), "other");
 });
@@ -67,5 +70,26 @@ test.each([
 ])("the frame %i %s for a blocked client ends the tunnel", (type, payload) => {
   exchange([FrameType.Open, session()], [FrameType.Data, "BLPOP a 0\r\n"]);
   exchange([type, payload]);
+  expect(link.isClosed).toBe(true);
+});
+
+test("the blocked commands of a silent node are refused long before its tunnel ends", () => {
+  const timers: (() => void)[] = [];
+  spyOn(node.system, "after").mockImplementation((_ms, action) => void timers.push(action));
+  const miss = (pings: number) => {
+    for (let ping = 0; ping < pings; ping++) timers.shift()?.();
+  };
+  exit.greet();
+  link.say();
+  exchange([FrameType.Open, session()], [FrameType.Data, "BLPOP a 0\r\n"]);
+  const local = linkClient(node);
+  local.say("BLPOP a 0");
+  miss(tunnelPingsMax / 2);
+  expect(node.clients.blocked.size).toBe(2);
+  miss(1);
+  expect([...node.clients.blocked].map(({ client }) => client)).toEqual([local.client]);
+  miss(tunnelPingsMax * ownerTunnelTimeoutsMax - tunnelPingsMax / 2 - 1);
+  expect(link.isClosed).toBe(false);
+  miss(1);
   expect(link.isClosed).toBe(true);
 });
