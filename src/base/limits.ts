@@ -203,7 +203,7 @@ export const tunnelUnsentBytesMax = 64 * 1024 * 1024;
 export const tunnelGreetingBytesMax = 4096;
 /** Each end of a tunnel sends this many pings per node timeout, and gives up when none was answered. */
 export const tunnelPingsMax = 4;
-/** An owner keeps the tunnel of a silent node for this many node timeouts, so that a stall costs that node no clients. */
+/** An owner keeps the tunnel of a silent node for so many node timeouts, so that a stall closes no clients. */
 export const ownerTunnelTimeoutsMax = 4;
 /** The shortest time between two pings. During a long script a node shows this often that it is alive. */
 export const tunnelScriptPongMs = 50;
