@@ -201,9 +201,12 @@ export const tunnelAheadBytesMax = 256 * 1024;
 export const tunnelUnsentBytesMax = 64 * 1024 * 1024;
 /** Of one reply to the commands that open a tunnel. */
 export const tunnelGreetingBytesMax = 4096;
-/** Each end of a tunnel sends this many pings per node timeout, and gives up when none was answered. */
+/** Each end of a tunnel sends this many pings per node timeout. */
 export const tunnelPingsMax = 4;
-/** An owner keeps the tunnel of a silent node for so many node timeouts, so that a stall closes no clients. */
+/**
+ * The number of node timeouts for which an owner keeps the tunnel of a silent node. If that node was only stalled, and
+ * returns within this time, its clients stay connected.
+ */
 export const ownerTunnelTimeoutsMax = 4;
 /** The shortest time between two pings. During a long script a node shows this often that it is alive. */
 export const tunnelScriptPongMs = 50;

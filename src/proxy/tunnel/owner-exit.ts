@@ -38,8 +38,8 @@ export class OwnerExit extends TunnelExit<ForwardedChannel> {
   protected override noteInput(): void {}
 
   /**
-   * Ends the waits for keys well before the tunnel ends. No element then goes to a node that has failed, and one that
-   * returns finds the proof that these commands have not run.
+   * Refuses the blocked commands of this tunnel, so that no further element goes to a node that may have failed. If
+   * that node returns before the tunnel ends, it reads the refusals and sends the commands again.
    */
   protected override onSilence(): void {
     const { clients, execution } = this.node;
